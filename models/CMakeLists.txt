@@ -1,8 +1,10 @@
-# Checkers, trials, stock applications, programs and overlay experiments.
+# Checkers, trials, stock applications, test runners, programs and overlay experiments.
 add_subdirectory(checkers)
 add_subdirectory(trials)
 add_subdirectory(applications)
 add_subdirectory(studies)
+add_subdirectory(test_lists)
+add_subdirectory(test_runners)
 add_subdirectory(programs)
 
 # The engine: it neither prints nor knows an option.

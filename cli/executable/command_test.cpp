@@ -6,7 +6,7 @@
 #include <cli/suites/suite_progress_line.hpp>
 #include <cli/suites/suite_report.hpp>
 #include <models/replaying/files.hpp>
-#include <models/suites/runners/listing.hpp>
+#include <models/test_runners/listing.hpp>
 #include <models/wording/outcome_text.hpp>
 #include <partita/processes/dates.hpp>
 #include <partita/processes/threads.hpp>

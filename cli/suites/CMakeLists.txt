@@ -1,2 +1,3 @@
 partita_add_library(
-    suite_command INTERNAL COLD PRECOMPILED trials PUBLIC partita::searches partita::test_runners)
+    suite_command INTERNAL COLD PRECOMPILED trials
+    PUBLIC partita::searches partita::suites partita::test_runners)

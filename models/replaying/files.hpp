@@ -7,6 +7,7 @@
 
 #include <partita/schedules/codec.hpp>
 #include <partita/text/encoding.hpp>
+#include <partita/text/files.hpp>
 
 namespace partita::engine {
 
@@ -19,17 +20,15 @@ namespace partita::engine {
 /// Returns `./-x` for `-x`, so that a command does not read the path as a flag. Keeps `-`.
 [[nodiscard]] std::string as_operand(const std::string& path);
 
-/// Reads a file, or standard input for `-`. Throws failure on an error or if it exceeds
-/// `bytes_max`, by default the limit for schedules.
-[[nodiscard]] std::string read_file(const std::filesystem::path&,
-                                    std::size_t bytes_max = parse_bounds{}.bytes_max);
+using partita::detail::read_file;
+using partita::detail::write_file;
+static_assert(partita::detail::usual_file_bytes_max == parse_bounds{}.bytes_max);
+
 /// Like read_file, but converts to UTF-8.
 [[nodiscard]] decoded_text read_text_file(const std::filesystem::path&,
                                           std::size_t bytes_max = parse_bounds{}.bytes_max);
 
-/// Writes a file atomically by renaming a temporary file next to it. Throws failure.
-void write_file(const std::filesystem::path&, std::string_view bytes);
-/// The same for a text that may have secrets, such as the output of programs. Masks them.
+/// Like write_file, for a text that may have secrets, such as the output of programs. Masks them.
 void write_result(const std::filesystem::path&, std::string_view text);
 /// Throws failure if write_file() could not create the file. Call it before long work. To protect
 /// inputs, also fails if the file has content that does not begin with `prefix`.

@@ -1,3 +1,3 @@
 # The tests of a suite: each is searched as a single program, within one budget.
-partita_add_library(suites INTERNAL COLD PRECOMPILED trials PUBLIC partita::searching)
-add_subdirectory(runners)
+partita_add_library(
+    suites INTERNAL COLD PRECOMPILED trials PUBLIC partita::searching partita::test_lists)

@@ -10,9 +10,9 @@
 
 #include <models/replaying/known_bugs.hpp>
 #include <models/searching/verdict.hpp>
-#include <models/suites/runner_report.hpp>
 #include <models/suites/test_company.hpp>
 #include <models/suites/test_suite.hpp>
+#include <models/test_lists/runner_report.hpp>
 #include <partita/corpus/counterexample.hpp>
 #include <partita/schedules/replay.hpp>
 #include <partita/workers/messages.hpp>

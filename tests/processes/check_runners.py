@@ -1,4 +1,4 @@
-"""check_runners.py PARTITA [TEST...]: the contract of models/suites/runners/runner.hpp.
+"""check_runners.py PARTITA [TEST...]: the contract of models/test_runners/runner.hpp.
 
 Each class has one project with the same tests, as far as its runner can express them:
 
@@ -276,23 +276,28 @@ public class TillTest {
 }"""
 
 
-class MavenCase(RunnerCase):
-    REPOSITORY = "/usr/share/maven-repo"
+def maven_project(dependencies):
+    """Writes pom.xml, and returns the command that runs its tests."""
+    repository = "/usr/share/maven-repo"
 
+    # Debian's repository has one real version of each plug-in, and aliases that link to it.
+    def latest(name):
+        versions = os.listdir(f"{repository}/org/apache/maven/plugins/{name}")
+        return max(versions, key=lambda it: [int(part) for part in it.split(".")])
+    plugins = [f"maven-{it}-plugin" for it in ("resources", "compiler", "surefire")]
+    write("pom.xml", POM % (
+        "".join("<dependency><groupId>%s</groupId><artifactId>%s</artifactId>"
+                "<version>%s</version></dependency>" % it for it in dependencies),
+        "".join(f"<plugin><artifactId>{it}</artifactId><version>{latest(it)}</version></plugin>"
+                for it in plugins)))
+    return ["mvn", "-o", "-q", f"-Dmaven.repo.local={repository}", "test"]
+
+
+class MavenCase(RunnerCase):
     def check_maven(self, dependencies, imports, before, ignored, searches):
-        """Debian's repository has one real version of each plug-in, and aliases that link to it."""
-        def latest(name):
-            versions = os.listdir(f"{self.REPOSITORY}/org/apache/maven/plugins/{name}")
-            return max(versions, key=lambda it: [int(part) for part in it.split(".")])
-        plugins = [f"maven-{it}-plugin" for it in ("resources", "compiler", "surefire")]
-        write("pom.xml", POM % (
-            "".join("<dependency><groupId>%s</groupId><artifactId>%s</artifactId>"
-                    "<version>%s</version></dependency>" % it for it in dependencies),
-            "".join(f"<plugin><artifactId>{it}</artifactId><version>{latest(it)}</version></plugin>"
-                    for it in plugins)))
         write("src/test/java/ShopTest.java", JAVA_TESTS % (imports, before, ignored))
         write("src/test/java/TillTest.java", JAVA_VICTIM % imports)
-        command = ["mvn", "-o", "-q", f"-Dmaven.repo.local={self.REPOSITORY}", "test",
+        command = [*maven_project(dependencies),
                    "-Dsurefire.runOrder=alphabetical", "-Dsurefire.rerunFailingTestsCount=1"]
         names = {it: "ShopTest." + it.replace(" ", "$") for it in STATUSES if it != "expected"}
         self.check(command, [*command, "-Dtest=ShopTest#sleep"] if searches else None,

@@ -27,7 +27,8 @@ TEXT = CODE + (".cmake", ".txt", ".json", ".py", ".sh", ".in")
 WORLD = {"schedules", "runtime", "sim", "faults"}
 TRIALS = WORLD | {"checkers", "trials"}
 ENGINE = TRIALS | {"corpus", "workers", "wording", "replaying", "searching"}
-COMMANDS = ENGINE | {"explaining", "exhausting", "crash_states", "suites"}
+COMMANDS = ENGINE | {"explaining", "exhausting", "crash_states", "suites", "test_lists",
+                     "test_runners"}
 USES = {
     "text": set(),
     "schedules": set(),
@@ -46,7 +47,10 @@ USES = {
     "models/exploration": TRIALS,
     "models/asking": TRIALS,
     "models/applications": TRIALS | {"sqlite"},
-    "models/programs": TRIALS | {"applications", "processes", "images"},
+    "models/test_lists": TRIALS,
+    "models/test_runners": TRIALS | {"test_lists", "processes", "images"},
+    "models/programs": TRIALS | {"applications", "processes", "images", "test_lists",
+                                 "test_runners"},
     "models/workers": TRIALS,
     "models/wording": TRIALS | {"workers"},
     "models/replaying": TRIALS | {"corpus", "workers", "wording"},
@@ -54,7 +58,7 @@ USES = {
     "models/searching": TRIALS | {"corpus", "workers", "wording", "replaying"},
     "models/exhausting": ENGINE,
     "models/crash_states": ENGINE | {"applications"},
-    "models/suites": ENGINE | {"processes", "images"},
+    "models/suites": ENGINE | {"test_lists"},
     "cli/report": COMMANDS,
     "cli/options": COMMANDS | {"report"},
     "cli/why": COMMANDS | {"report", "options"},
@@ -104,7 +108,8 @@ OUTSIDE = ("runtime/sockets/src/", "runtime/discovery/", "runtime/processes/gues
            "runtime/processes/src/machine/cycle_counter.cpp",
            "runtime/processes/src/machine/surroundings.cpp",
            "examples/threads/", "models/workers/", "models/replaying/", "models/searching/",
-           "models/exhausting/", "models/crash_states/", "models/suites/")
+           "models/exhausting/", "models/crash_states/", "models/suites/",
+           "models/test_runners/")
 
 # The folders of the guest kernel. Each may include only earlier ones.
 GUEST_LAYERS = ("base", "host", "tasks", "files", "tree", "net", "memory", "sites", "async",

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <sstream>
 
+#include <partita/processes/program_start.hpp>
 #include <partita/runtime/progress.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
@@ -276,6 +277,23 @@ std::string original_path(const std::string& path) {
 
 std::string real_file_of(const program& target, const std::string& path) {
     return detail::files_of(target).real_file(path);
+}
+
+result<planned_start> planned_start_of(const program& target) {
+    const detail::machine_files files = detail::files_of(target);
+    const auto owner = detail::account_of(files, detail::user_of(target));
+    if (!owner) return tl::unexpected(owner.error());
+    const detail::launch start = detail::launch_of(target, files, target.command, {}, *owner);
+    return detail::find_executable(files, start).map([&](const std::string& executable) {
+        planned_start plan{.arguments = start.arguments,
+                           .variables = {},
+                           .directory = target.container ? files.working_directory()
+                                                         : std::string(protocol::working_directory),
+                           .real_executable = files.real_file(executable)};
+        for (const std::string& each : start.variables)
+            plan.variables[each.substr(0, each.find('='))] = each.substr(each.find('=') + 1);
+        return plan;
+    });
 }
 
 result<void> check_program(const program& target) {

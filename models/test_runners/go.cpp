@@ -6,8 +6,10 @@
 #include <climits>
 #include <map>
 
-#include <models/replaying/files.hpp>
-#include <models/suites/runners/runner.hpp>
+#include <models/test_runners/runner.hpp>
+#include <models/test_runners/test_machine.hpp>
+#include <partita/text/failure.hpp>
+#include <partita/text/files.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 
@@ -187,6 +189,44 @@ void add_go_tests(listed_test program, const std::string& executable, const word
                .checks_more = !flags.benchmarks.empty()});
 }
 
+/// Runs none of them.
+std::vector<built_program> build_go_programs(const word_list& command, const word_list& variables) {
+    // `-C` must be the first flag. Without -c, the go command would strip the lines of the source.
+    const auto flags = command.begin() + (command.size() > 3 && command[2] == "-C" ? 4 : 2);
+    const word_list build =
+        word_list(command.begin(), flags) +
+        word_list{"-exec", keeper_name, "-count=1", "-ldflags=-s=false -w=false"} +
+        word_list(flags, command.end());
+    std::vector<built_program> programs;
+    with_kept_programs(build, variables, [&](const kept_program& program) {
+        const std::string directory = project_path(program.directory);
+        const std::filesystem::path file = own_path(
+            (std::filesystem::path("bin") / std::filesystem::path(directory).relative_path() /
+             program.original.filename())
+                .lexically_normal());
+        put_own_file(file, read_file(program.copy, program_bytes_max), true);
+        programs.push_back({directory, word_list{file} + program.arguments});
+    });
+    return programs;
+}
+
+/// Of two such flags, Go takes the last. The user's `pattern` may also select subtests.
+word_list go_selection(const std::string& prefix, const word_list& names,
+                       const std::string& pattern) {
+    word_list flags{prefix + "v"};
+    if (names.empty()) return flags;
+    const std::string tests = parts_of_pattern(pattern, '/').front();
+    const bool is_single = parts_of_pattern(pattern, '|').size() == 1;
+    flags.push_back(prefix + "run=" + regex_for_any(names) +
+                    (is_single ? pattern.substr(tests.size()) : ""));
+    return flags;
+}
+
+/// The programs of one command have the same flags.
+word_list go_selection(const word_list& program, const word_list& names) {
+    return go_selection("-test.", names, read_go_flags(program).pattern);
+}
+
 }  // namespace
 
 bool is_go_test(const word_list& command) {
@@ -194,26 +234,14 @@ bool is_go_test(const word_list& command) {
 }
 
 test_suite list_go_test(const word_list& command) {
-    // `-C` must be the first flag. Without -c, the go command would strip the lines of the source.
-    const auto flags = command.begin() + (command.size() > 3 && command[2] == "-C" ? 4 : 2);
-    const word_list build =
-        word_list(command.begin(), flags) +
-        word_list{"-exec", keeper_name, "-count=1", "-ldflags=-s=false -w=false"} +
-        word_list(flags, command.end());
     test_suite suite;
-    with_kept_programs(build, {}, [&](const kept_program& program) {
-        const std::string directory = project_path(program.directory);
-        const std::filesystem::path file = own_path(
-            (std::filesystem::path("bin") / std::filesystem::path(directory).relative_path() /
-             program.original.filename())
-                .lexically_normal());
-        put_own_file(file, read_file(program.copy, program_bytes_max), true);
+    for (const built_program& each : build_go_programs(command, {})) {
         add_go_tests({.runner = "go",
-                      .name = directory == "." ? "" : directory,
+                      .name = each.directory == "." ? "" : each.directory,
                       .command = command,
-                      .directory = directory},
-                     file, program.arguments, suite);
-    });
+                      .directory = each.directory},
+                     each.command.front(), {each.command.begin() + 1, each.command.end()}, suite);
+    }
     add_all_programs(suite, !has_option(command, "-p", "1"));
     return suite;
 }
@@ -230,6 +258,44 @@ test_suite list_go_program(const word_list& command) {
                   .directory = "."},
                  command.front(), {command.begin() + 1, command.end()}, suite);
     return suite;
+}
+
+followed_suite follow_go_test(const word_list& command, test_machine& machine) {
+    followed_suite suite{.runner = "go", .launch_of = {}, .read_report = read_go_report};
+    if (!machine.builds_on_computer()) {
+        suite.launch_of = [command](const word_list& names) {
+            // With several packages at once, the go command would print their reports late.
+            const word_list flags = word_list{"-count=1", "-p=1"} + go_selection("-", names, ".");
+            word_list words = command;
+            words.insert(std::ranges::find(words, "-args"), flags.begin(), flags.end());
+            return test_launch{words};
+        };
+        return suite;
+    }
+    const std::vector<built_program> programs = machine.built_programs([&](const word_list& it) {
+        std::vector<built_program> built = build_go_programs(command, it);
+        if (built.empty()) throw failure("go has found no test");
+        for (built_program& each : built) {
+            const go_flags flags = read_go_flags({each.command.begin() + 1, each.command.end()});
+            each.command =
+                word_list{each.command.front(), "-test.run=" + flags.pattern} + flags.others;
+        }
+        return built;
+    });
+    suite.launch_of = [programs](const word_list& names) {
+        return test_launch{
+            command_of_programs(programs, go_selection(programs.at(0).command, names))};
+    };
+    return suite;
+}
+
+followed_suite follow_go_program(const word_list& command, test_machine&) {
+    return {.runner = "go",
+            .launch_of =
+                [command](const word_list& names) {
+                    return test_launch{command + go_selection(command, names)};
+                },
+            .read_report = read_go_report};
 }
 
 }  // namespace partita::engine::suites

@@ -4,8 +4,9 @@
 #include <cstdlib>
 #include <set>
 
-#include <models/suites/runners/runner.hpp>
-#include <models/suites/runners/rust_examples.hpp>
+#include <models/test_runners/runner.hpp>
+#include <models/test_runners/rust_examples.hpp>
+#include <models/test_runners/test_machine.hpp>
 #include <partita/text/list.hpp>
 
 namespace partita::engine::suites {
@@ -112,6 +113,62 @@ std::string link_to(const std::filesystem::path& build, const std::string& name)
     return link;
 }
 
+word_list keeping_variables() {
+    return {std::string("CARGO_TARGET_X86_64_UNKNOWN_LINUX_GNU_RUNNER=") + keeper_name,
+            std::string("CARGO_TARGET_X86_64_UNKNOWN_LINUX_MUSL_RUNNER=") + keeper_name};
+}
+
+/// Further words are then arguments of the test programs.
+word_list with_program_arguments(const word_list& cargo) {
+    return std::ranges::count(cargo, "--") != 0 ? cargo : cargo + word_list{"--"};
+}
+
+/// Adds it to `names`.
+std::string new_name_of(const kept_program& program, std::set<std::string>& names) {
+    const std::string file = program.original.filename();
+    std::string name = (std::filesystem::path(project_path(program.directory)).relative_path() /
+                        file.substr(0, file.rfind('-')))
+                           .lexically_normal();
+    // A library and its executable have one name.
+    while (!names.insert(name).second) name += '+';
+    return name;
+}
+
+/// A quiet program does not name the tests that it runs.
+word_list running_arguments(word_list arguments) {
+    std::erase_if(arguments,
+                  [](const std::string& it) { return it == "--list" || it == "--quiet"; });
+    return arguments;
+}
+
+/// Without the examples of the documentation.
+std::vector<built_program> build_rust_programs(const word_list& cargo, const word_list& variables) {
+    std::vector<built_program> programs;
+    std::set<std::string> names;
+    const word_list build = with_program_arguments(cargo) + word_list{"--list"};
+    with_kept_programs(build, variables + keeping_variables(), [&](const kept_program& program) {
+        word_list words;
+        for (const std::string& each : cargo_variables(program))
+            words.push_back(with_simulated_paths(each));
+        words.push_back(link_to(program.original, new_name_of(program, names)));
+        programs.push_back(
+            {project_path(program.directory), words + running_arguments(program.arguments)});
+    });
+    return programs;
+}
+
+/// Only tests that run one after the other show which of them has caused a call.
+followed_suite followed_rust(std::function<word_list(const word_list& arguments)> command_with) {
+    return {.runner = "cargo",
+            .launch_of =
+                [command_with = std::move(command_with)](const word_list& names) {
+                    return test_launch{
+                        word_list{std::string(rust_harness_mark) + "=1"} +
+                        command_with(names.empty() ? names : word_list{"--exact"} + names)};
+                },
+            .read_report = read_rust_report};
+}
+
 }  // namespace
 
 bool is_cargo_test(const word_list& command) {
@@ -121,41 +178,30 @@ bool is_cargo_test(const word_list& command) {
 }
 
 test_suite list_cargo_test(const word_list& command) {
-    const bool has_mark = std::ranges::count(command, "--") != 0;
-    const word_list user = has_mark ? command : command + word_list{"--"};
+    const word_list user = with_program_arguments(command);
     const word_list build = user + word_list{"--list"};
     test_suite suite;
     std::vector<listed_test> examples;
     std::set<std::string> names;
-    const word_list variables{
-        std::string("CARGO_TARGET_X86_64_UNKNOWN_LINUX_GNU_RUNNER=") + keeper_name,
-        std::string("CARGO_TARGET_X86_64_UNKNOWN_LINUX_MUSL_RUNNER=") + keeper_name};
-    with_kept_programs(build, variables + rustdoc_variables(), [&](const kept_program& program) {
-        const word_list own = cargo_variables(program);
-        word_list words;
-        for (const std::string& each : own) words.push_back(with_simulated_paths(each));
-        if (std::optional<listed_test> example = rust_example_of(program, words))
-            return examples.push_back(std::move(*example));
-        const std::string directory = project_path(program.directory);
-        const std::string file = program.original.filename();
-        std::string name =
-            (std::filesystem::path(directory).relative_path() / file.substr(0, file.rfind('-')))
-                .lexically_normal();
-        // A library and its executable have one name.
-        while (!names.insert(name).second) name += '+';
-        words.push_back(link_to(program.original, name));
-        // A quiet program does not name the tests that it runs.
-        word_list arguments = program.arguments;
-        std::erase_if(arguments,
-                      [](const std::string& it) { return it == "--list" || it == "--quiet"; });
-        listed_test whole{
-            .runner = "cargo", .name = name, .command = words, .directory = directory};
-        if (program_contains(program.original, rust_harness_mark))
-            return add_rust_tests(std::move(whole), own, arguments, user, suite);
-        whole.command = words + arguments;
-        whole.is_whole_program = true;
-        suite.tests.push_back(std::move(whole));
-    });
+    with_kept_programs(
+        build, keeping_variables() + rustdoc_variables(), [&](const kept_program& program) {
+            const word_list own = cargo_variables(program);
+            word_list words;
+            for (const std::string& each : own) words.push_back(with_simulated_paths(each));
+            if (std::optional<listed_test> example = rust_example_of(program, words))
+                return examples.push_back(std::move(*example));
+            const std::string directory = project_path(program.directory);
+            const std::string name = new_name_of(program, names);
+            words.push_back(link_to(program.original, name));
+            const word_list arguments = running_arguments(program.arguments);
+            listed_test whole{
+                .runner = "cargo", .name = name, .command = words, .directory = directory};
+            if (program_contains(program.original, rust_harness_mark))
+                return add_rust_tests(std::move(whole), own, arguments, user, suite);
+            whole.command = words + arguments;
+            whole.is_whole_program = true;
+            suite.tests.push_back(std::move(whole));
+        });
     add_all_programs(suite, false);
     std::ranges::sort(examples, {}, &listed_test::name);
     suite.tests.insert(suite.tests.end(), examples.begin(), examples.end());
@@ -175,6 +221,24 @@ test_suite list_rust_program(const word_list& command) {
                     .directory = "."},
                    variables, {command.begin() + 1, command.end()}, command, suite);
     return suite;
+}
+
+followed_suite follow_cargo_test(const word_list& command, test_machine& machine) {
+    if (!machine.builds_on_computer()) {
+        return followed_rust([user = with_program_arguments(command)](const word_list& arguments) {
+            return user + arguments;
+        });
+    }
+    const std::vector<built_program> programs = machine.built_programs(
+        [&](const word_list& variables) { return build_rust_programs(command, variables); });
+    return followed_rust([programs](const word_list& arguments) {
+        return command_of_programs(programs, arguments);
+    });
+}
+
+followed_suite follow_rust_program(const word_list& command, test_machine&) {
+    return followed_rust(
+        [own = running_arguments(command)](const word_list& arguments) { return own + arguments; });
 }
 
 }  // namespace partita::engine::suites

@@ -4,7 +4,8 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include <models/suites/runners/plugin.hpp>
+#include <models/test_runners/plugin.hpp>
+#include <models/test_runners/test_machine.hpp>
 #include <partita/trials/test_parameters.hpp>
 
 namespace partita::engine::suites {
@@ -20,6 +21,14 @@ word_list pytest_variables() {
            user_variables({"PYTEST_ADDOPTS", "PYTEST_PLUGINS", "PYTEST_DISABLE_PLUGIN_AUTOLOAD"});
 }
 
+/// A `--` before the name of pytest belongs to the tool that starts it.
+word_list with_pytest_plugin(word_list command) {
+    const auto name =
+        std::ranges::find_if(command, [](const std::string& it) { return is_pytest({it}); });
+    command.insert(std::find(name, command.end(), "--"), {"-p", "partita_pytest"});
+    return command;
+}
+
 }  // namespace
 
 bool is_pytest(const word_list& command) {
@@ -28,10 +37,8 @@ bool is_pytest(const word_list& command) {
 
 test_suite list_pytest(const word_list& command) {
     put_plugin("partita_pytest");
-    word_list words = command;
-    words.insert(std::ranges::find(words, "--"), {"-p", "partita_pytest"});
     word_list variables = pytest_variables() + word_list{pytest_coverage_off};
-    const plugin_list list = lists_of(words, variables).front();
+    const plugin_list list = lists_of(with_pytest_plugin(command), variables).front();
     // Without it, the whole command shares its start with the tests.
     if (!list.checks_coverage) variables.pop_back();
     word_list own = command;
@@ -49,6 +56,15 @@ test_suite list_pytest(const word_list& command) {
                                               std::uint32_t) { return own + titles_of(tests); }},
                      list);
     return suite;
+}
+
+followed_suite follow_pytest(const word_list& command, test_machine& machine) {
+    std::string path = std::filesystem::path(machine.put_plugin("partita_pytest")).parent_path();
+    const auto& variables = machine.start().variables;
+    if (variables.contains("PYTHONPATH") && !variables.at("PYTHONPATH").empty())
+        path.insert(0, variables.at("PYTHONPATH") + ":");
+    return followed_by_plugin("pytest", word_list{"PYTHONPATH=" + path, pytest_coverage_off} +
+                                            with_pytest_plugin(command));
 }
 
 }  // namespace partita::engine::suites

@@ -2,16 +2,16 @@
 
 #include <algorithm>
 
-#include <models/suites/runners/plugin.hpp>
+#include <models/test_runners/plugin.hpp>
+#include <models/test_runners/test_machine.hpp>
 
 namespace partita::engine::suites {
 namespace {
 
 /// The processes for the files inherit the option.
-word_list with_node_plugin(word_list command) {
-    put_plugin("partita_protocol");
-    const std::string plugin =
-        std::filesystem::absolute(put_plugin("partita_node")).lexically_normal();
+word_list with_node_plugin(word_list command, const plugin_finder& path_of = absolute_plugin) {
+    path_of("partita_protocol");
+    const std::string plugin = path_of("partita_node");
     command.insert(std::ranges::find(command, "--test"), "--require=" + plugin);
     return command;
 }
@@ -61,5 +61,9 @@ test_suite list_node_test(const word_list& command) {
 }
 
 word_list observed_node_test(const word_list& command) { return with_node_plugin(command); }
+
+followed_suite follow_node_test(const word_list& command, test_machine& machine) {
+    return followed_by_plugin("node", with_node_plugin(command, machine.plugin_paths()));
+}
 
 }  // namespace partita::engine::suites

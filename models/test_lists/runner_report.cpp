@@ -1,4 +1,4 @@
-#include <models/suites/runner_report.hpp>
+#include <models/test_lists/runner_report.hpp>
 
 namespace partita::engine {
 

@@ -3,7 +3,7 @@
 #include <functional>
 #include <string>
 
-#include <models/suites/test_suite.hpp>
+#include <models/test_lists/listed_test.hpp>
 
 namespace partita::engine {
 

@@ -1,12 +1,13 @@
 // RSpec.
 
-#include <models/suites/runners/plugin.hpp>
+#include <models/test_runners/plugin.hpp>
+#include <models/test_runners/test_machine.hpp>
 
 namespace partita::engine::suites {
 namespace {
 
-word_list with_rspec_plugin(const word_list& command) {
-    return command + word_list{"--require", put_plugin("partita_rspec")};
+word_list with_rspec_plugin(const word_list& command, const plugin_finder& path_of = put_plugin) {
+    return command + word_list{"--require", path_of("partita_rspec")};
 }
 
 word_list rspec_order(std::uint32_t order) {
@@ -38,5 +39,9 @@ test_suite list_rspec(const word_list& command) {
 }
 
 word_list observed_rspec(const word_list& command) { return with_rspec_plugin(command); }
+
+followed_suite follow_rspec(const word_list& command, test_machine& machine) {
+    return followed_by_plugin("rspec", with_rspec_plugin(command, machine.plugin_paths()));
+}
 
 }  // namespace partita::engine::suites

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include <models/suites/test_suite.hpp>
+#include <models/test_lists/listed_test.hpp>
 #include <partita/runtime/describe.hpp>
 #include <partita/trials/run.hpp>
 

@@ -1,6 +1,7 @@
 // Vitest. Its files run one after the other.
 
-#include <models/suites/runners/plugin.hpp>
+#include <models/test_runners/plugin.hpp>
+#include <models/test_runners/test_machine.hpp>
 #include <partita/text/list.hpp>
 
 namespace partita::engine::suites {
@@ -8,10 +9,10 @@ namespace {
 
 constexpr const char* vitest_coverage_off = "--coverage.enabled=false";
 
-word_list with_vitest_plugin(const word_list& command) {
-    put_plugin("partita_protocol");
-    const std::string reporter =
-        std::filesystem::absolute(put_plugin("partita_vitest")).lexically_normal();
+word_list with_vitest_plugin(const word_list& command,
+                             const plugin_finder& path_of = absolute_plugin) {
+    path_of("partita_protocol");
+    const std::string reporter = path_of("partita_vitest");
     return command + word_list{"--run", "--no-file-parallelism", vitest_coverage_off,
                                "--reporter=default", "--reporter=" + reporter};
 }
@@ -48,5 +49,9 @@ test_suite list_vitest(const word_list& command) {
 }
 
 word_list observed_vitest(const word_list& command) { return with_vitest_plugin(command); }
+
+followed_suite follow_vitest(const word_list& command, test_machine& machine) {
+    return followed_by_plugin("vitest", with_vitest_plugin(command, machine.plugin_paths()));
+}
 
 }  // namespace partita::engine::suites

@@ -3,6 +3,10 @@ import {beforeAll, beforeEach} from "vitest";
 
 import protocol from "./partita_protocol.cjs";
 
+/** @param {any} task @returns {string[]} */
+const titlesOf = (task) =>
+    (!task || "filepath" in task ? [] : [...titlesOf(task.suite), task.name]);
+
 /**
  * Returns whether it has a selected test.
  * @param {any} task @param {string} file @param {string[]} titles @returns {boolean}
@@ -22,4 +26,7 @@ beforeAll(() => {
     const {file} = globalThis.__vitest_worker__.current;
     select(file, file.filepath, []);
 });
-beforeEach(() => protocol.print("the body begins"));
+beforeEach(({task}) => {
+    protocol.print("begins " + protocol.nameOf(task.file.filepath, titlesOf(task)));
+    protocol.print("the body begins");
+});

@@ -1,6 +1,6 @@
 partita_add_library(
     test_runners INTERNAL COLD PRECOMPILED trials
-    PUBLIC partita::suites partita::processes
+    PUBLIC partita::test_lists partita::processes
     PRIVATE partita::images)
 
 # The plug-ins become rows of a table in C++.

@@ -3,7 +3,7 @@
 #include <optional>
 #include <string>
 
-#include <models/suites/runners/runner.hpp>
+#include <models/test_runners/runner.hpp>
 
 /// The examples in the documentation of Rust, which `cargo test` also runs. rustdoc builds a
 /// program for each.

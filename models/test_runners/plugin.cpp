@@ -1,4 +1,4 @@
-#include <models/suites/runners/plugin.hpp>
+#include <models/test_runners/plugin.hpp>
 
 #include <unistd.h>
 
@@ -8,8 +8,8 @@
 #include <memory>
 #include <utility>
 
-#include <models/replaying/files.hpp>
-#include <models/wording/failure.hpp>
+#include <partita/text/failure.hpp>
+#include <partita/text/files.hpp>
 #include <partita/text/json.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
@@ -17,10 +17,6 @@
 namespace partita::engine::suites {
 namespace {
 
-struct plugin_file {
-    std::string_view name;
-    std::string_view text;
-};
 constexpr auto plugin_files = std::to_array<plugin_file>({
 #include "plugins.inc"
 });
@@ -83,15 +79,25 @@ std::string selection_text(const test_selection& selection) {
                   "\t");
 }
 
+std::vector<plugin_file> plugin_files_with(std::string_view prefix) {
+    std::vector<plugin_file> files;
+    std::ranges::copy_if(plugin_files, std::back_inserter(files),
+                         [&](const plugin_file& it) { return it.name.starts_with(prefix); });
+    return files;
+}
+
 std::string put_plugin(std::string_view prefix) {
     std::string first;
-    for (const auto& [name, text] : plugin_files) {
-        if (!name.starts_with(prefix)) continue;
+    for (const auto& [name, text] : plugin_files_with(prefix)) {
         const std::filesystem::path file = own_path(std::string(name));
         put_own_file(file, std::string(text), false);
         if (first.empty()) first = "./" + file.string();
     }
     return first;
+}
+
+std::string absolute_plugin(std::string_view prefix) {
+    return std::filesystem::absolute(put_plugin(prefix)).lexically_normal();
 }
 
 std::vector<plugin_list> lists_of(const word_list& command, const word_list& variables,

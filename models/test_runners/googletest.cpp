@@ -5,7 +5,7 @@
 #include <cctype>
 #include <cstdlib>
 
-#include <models/suites/runners/runner.hpp>
+#include <models/test_runners/runner.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 
@@ -63,6 +63,14 @@ word_list with_googletest_variables(word_list command) {
     return command;
 }
 
+/// Without the flags that would hide or change the reports.
+word_list with_plain_reports(word_list command) {
+    std::erase_if(command, [](const std::string& it) {
+        return it.starts_with("--gtest_brief") || it.starts_with("--gtest_color");
+    });
+    return command;
+}
+
 test_group googletest_group(const word_list& command, const word_list& plain) {
     constexpr std::uint32_t seed_max = 99'999;
     const std::string shuffle = googletest_value(command, "--gtest_shuffle");
@@ -98,11 +106,7 @@ bool is_googletest_program(const word_list& command) {
 
 test_suite list_googletest_program(const word_list& user) {
     const word_list command = with_googletest_variables(user);
-    // These would hide or change the reports.
-    word_list plain = command;
-    std::erase_if(plain, [](const std::string& it) {
-        return it.starts_with("--gtest_brief") || it.starts_with("--gtest_color");
-    });
+    const word_list plain = with_plain_reports(command);
     word_list others = plain;
     std::erase_if(others, [](const std::string& it) {
         return it.starts_with("--gtest_filter=") || it.starts_with("--gtest_repeat=");
@@ -133,6 +137,15 @@ test_suite list_googletest_program(const word_list& user) {
     test_suite suite;
     add_group(suite, std::move(tests), program, googletest_group(command, plain));
     return suite;
+}
+
+followed_suite follow_googletest_program(const word_list& command, test_machine&) {
+    return {.runner = "googletest",
+            .launch_of =
+                [plain = with_plain_reports(command)](const word_list& names) {
+                    return test_launch{plain + googletest_flags({.names = names})};
+                },
+            .read_report = read_googletest_report};
 }
 
 }  // namespace partita::engine::suites

@@ -1,10 +1,10 @@
-#include <models/suites/runners/rust_examples.hpp>
+#include <models/test_runners/rust_examples.hpp>
 
 #include <algorithm>
 #include <cctype>
 #include <cstdlib>
 
-#include <models/replaying/files.hpp>
+#include <partita/text/files.hpp>
 
 namespace partita::engine::suites {
 namespace {

@@ -7,8 +7,8 @@
 #include <set>
 #include <variant>
 
-#include <models/suites/runners/runner.hpp>
-#include <models/wording/failure.hpp>
+#include <models/test_runners/runner.hpp>
+#include <partita/text/failure.hpp>
 #include <partita/text/json.hpp>
 #include <partita/text/list.hpp>
 
@@ -197,6 +197,17 @@ test_suite list_ctest(const word_list& command) {
     return value_or_throw(read_json(json, "the list of ctest", bounds, [&](const json_reader& it) {
         return ctest_suite(it, command);
     }));
+}
+
+followed_suite follow_ctest(const word_list& command, test_machine&) {
+    return {.runner = "ctest",
+            .launch_of =
+                [command](const word_list& names) {
+                    // Of two patterns, ctest takes the last.
+                    return test_launch{
+                        names.empty() ? command : command + word_list{"-R", regex_for_any(names)}};
+                },
+            .read_report = read_ctest_report};
 }
 
 }  // namespace partita::engine::suites

@@ -5,7 +5,8 @@
 #include <map>
 #include <memory>
 
-#include <models/suites/runners/runner.hpp>
+#include <models/test_runners/runner.hpp>
+#include <partita/processes/inspection.hpp>
 #include <partita/text/shell_words.hpp>
 
 namespace partita::engine::suites {
@@ -19,15 +20,18 @@ constexpr const char* programs_script =
     "[ $count -lt $most ] || finish; done; finish; exit $status";
 
 /// A command of the shell that starts in the directory of the project.
-std::string shell_command_of(const listed_test& program, word_list words) {
+std::string shell_command_of(const std::string& directory, word_list words) {
     const auto executable = std::ranges::find_if(words, [](const std::string& it) {
         return it.find('=') == std::string::npos || it.find('/') < it.find('=');
     });
     if (executable->find('/') != std::string::npos)
-        *executable =
-            with_simulated_paths(std::filesystem::absolute(*executable).lexically_normal());
-    const std::string directory = program.directory.empty() ? "." : program.directory;
-    return one_line_of({"cd", "--", directory}) + " && exec env " + one_line_of(words);
+        *executable = executable->starts_with('/')
+                          ? with_simulated_paths(*executable)
+                          : (simulated_directory() / std::filesystem::path(*executable))
+                                .lexically_normal()
+                                .string();
+    return one_line_of({"cd", "--", directory.empty() ? "." : directory}) + " && exec env " +
+           one_line_of(words);
 }
 
 /// The name of its directory, file or executable.
@@ -38,6 +42,14 @@ std::string program_name_of(const listed_test& test) {
 }
 
 }  // namespace
+
+word_list command_of_programs(const std::vector<built_program>& programs,
+                              const word_list& arguments) {
+    word_list words{"sh", "-c", programs_script, "sh", "1"};
+    for (const built_program& each : programs)
+        words.push_back(shell_command_of(each.directory, each.command + arguments));
+    return words;
+}
 
 void add_all_programs(test_suite& suite, bool at_once) {
     constexpr int programs_at_once = 8;
@@ -51,7 +63,7 @@ void add_all_programs(test_suite& suite, bool at_once) {
         const test_launch launch = each.group
                                        ? each.group->launch_of({.order = each.group->own_order})
                                        : test_launch{each.command};
-        commands->emplace(name, shell_command_of(each, launch.command));
+        commands->emplace(name, shell_command_of(each.directory, launch.command));
         group.programs.push_back(name);
         all.runner = each.runner;
         if (all.selection.empty()) all.selection = launch.selection;

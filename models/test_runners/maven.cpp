@@ -5,10 +5,11 @@
 #include <cstdlib>
 #include <map>
 
-#include <models/replaying/files.hpp>
-#include <models/suites/runners/listing.hpp>
-#include <models/suites/runners/plugin.hpp>
-#include <models/wording/failure.hpp>
+#include <models/test_runners/listing.hpp>
+#include <models/test_runners/plugin.hpp>
+#include <models/test_runners/test_machine.hpp>
+#include <partita/text/failure.hpp>
+#include <partita/text/files.hpp>
 #include <partita/text/json.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
@@ -206,6 +207,21 @@ test_suite list_maven(const word_list& command) {
     }
     add_all_programs(suite, false);
     return suite;
+}
+
+followed_suite follow_maven(const word_list& command, test_machine& machine) {
+    // JUnit lists tests without running their code.
+    const std::vector<built_program> programs = machine.built_programs([&](const word_list&) {
+        std::vector<built_program> modules;
+        for (const listed_test& each : list_maven(command).tests) {
+            if (!each.group || !each.group->programs.empty()) continue;
+            const built_program module{each.directory, each.group->launch_of({}).command};
+            if (std::ranges::count(modules, module.command, &built_program::command) == 0)
+                modules.push_back(module);
+        }
+        return modules;
+    });
+    return followed_by_plugin("maven", command_of_programs(programs, {}));
 }
 
 }  // namespace partita::engine::suites

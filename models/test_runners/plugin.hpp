@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include <models/suites/runners/runner.hpp>
+#include <models/test_runners/runner.hpp>
 
 /// Runners that take a plug-in, one of the files in plugins/. All plug-ins have one protocol.
 ///
@@ -29,9 +29,17 @@ inline constexpr const char* observing_variable = "PARTITA_OBSERVE=1";
 /// The content of /run/partita/test.
 [[nodiscard]] std::string selection_text(const test_selection&);
 
-/// Writes the files of plugins/ whose names begin so into suite_directory. Returns the path of the
-/// first, relative to the working directory.
+struct plugin_file {
+    std::string_view name;
+    std::string_view text;
+};
+/// The files of plugins/ whose names begin so.
+[[nodiscard]] std::vector<plugin_file> plugin_files_with(std::string_view prefix);
+/// Writes those into suite_directory. Returns the path of the first, relative to the working
+/// directory.
 std::string put_plugin(std::string_view prefix);
+/// The same with the absolute path.
+std::string absolute_plugin(std::string_view prefix);
 
 struct plugin_test {
     std::string name;

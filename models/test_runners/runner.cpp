@@ -1,4 +1,4 @@
-#include <models/suites/runners/runner.hpp>
+#include <models/test_runners/runner.hpp>
 
 #include <unistd.h>
 
@@ -8,11 +8,11 @@
 #include <memory>
 #include <sstream>
 
-#include <models/replaying/files.hpp>
-#include <models/suites/runners/listing.hpp>
-#include <models/wording/failure.hpp>
+#include <models/test_runners/listing.hpp>
 #include <partita/images/tool.hpp>
 #include <partita/processes/inspection.hpp>
+#include <partita/text/failure.hpp>
+#include <partita/text/files.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/test_parameters.hpp>
@@ -30,13 +30,6 @@ ln "$1" "$kept/program" 2>/dev/null || cp "$1" "$kept/program"
 printf '%s\0' "$(pwd -P)" "$@" >"$kept/words"
 cat "/proc/$$/environ" >"$kept/variables"
 )sh";
-
-word_list fields_in(const fs::path& file) {
-    std::istringstream text(read_file(file));
-    word_list fields;
-    for (std::string each; std::getline(text, each, '\0');) fields.push_back(each);
-    return fields;
-}
 
 kept_program read_kept(const fs::path& directory) {
     const word_list words = fields_in(directory / "words");
@@ -72,6 +65,13 @@ word_list lines_in(const std::string& text) {
         if (line.find_first_not_of(" \t") != std::string::npos) lines.push_back(line);
     }
     return lines;
+}
+
+word_list fields_in(const fs::path& file) {
+    std::istringstream text(read_file(file));
+    word_list fields;
+    for (std::string each; std::getline(text, each, '\0');) fields.push_back(each);
+    return fields;
 }
 
 std::optional<std::string> between(std::string_view line, std::string_view before,

@@ -2,7 +2,8 @@
 
 #include <algorithm>
 
-#include <models/suites/runners/plugin.hpp>
+#include <models/test_runners/plugin.hpp>
+#include <models/test_runners/test_machine.hpp>
 
 namespace partita::engine::suites {
 namespace {
@@ -24,11 +25,9 @@ word_list without_workers(const word_list& command) {
     return words;
 }
 
-word_list with_jest_plugin(const word_list& command) {
-    put_plugin("partita_protocol");
-    const auto path_of = [](const char* name) {
-        return std::filesystem::absolute(put_plugin(name)).lexically_normal().string();
-    };
+word_list with_jest_plugin(const word_list& command,
+                           const plugin_finder& path_of = absolute_plugin) {
+    path_of("partita_protocol");
     return without_workers(command) +
            word_list{"--runInBand", jest_coverage_off, "--watchman=false",
                      "--testRunner=" + path_of("partita_jest."),
@@ -64,5 +63,9 @@ test_suite list_jest(const word_list& command) {
 }
 
 word_list observed_jest(const word_list& command) { return with_jest_plugin(command); }
+
+followed_suite follow_jest(const word_list& command, test_machine& machine) {
+    return followed_by_plugin("jest", with_jest_plugin(command, machine.plugin_paths()));
+}
 
 }  // namespace partita::engine::suites

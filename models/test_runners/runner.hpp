@@ -8,10 +8,14 @@
 #include <string_view>
 #include <vector>
 
-#include <models/suites/test_suite.hpp>
+#include <models/test_lists/listed_test.hpp>
+#include <models/test_runners/following.hpp>
+#include <partita/text/failure.hpp>
+#include <partita/text/files.hpp>
 
 /// What the files of this folder share. Each has one runner: a function that recognises its
-/// command, and one that lists its tests. All may throw failure.
+/// command, one that lists its tests, and one that follows it (see following.hpp). All may throw
+/// failure.
 ///
 /// Every runner keeps one contract, which tests/processes/check_runners.py checks:
 ///
@@ -22,12 +26,22 @@
 /// - Its test_group does the same for any selection of tests.
 namespace partita::engine::suites {
 
+using partita::detail::failure;
+using partita::detail::read_file;
+using partita::detail::value_or_throw;
+using partita::detail::write_file;
+
 using word_list = std::vector<std::string>;
+/// Returns the path by which a command loads the first plug-in whose name begins so.
+using plugin_finder = std::function<std::string(std::string_view prefix)>;
+class test_machine;
 
 [[nodiscard]] word_list operator+(word_list, const word_list&);
 [[nodiscard]] std::string file_name_of(const std::string& path);
 /// Without their ends, and without empty ones.
 [[nodiscard]] word_list lines_in(const std::string& text);
+/// Of a file in which a null byte ends each field.
+[[nodiscard]] word_list fields_in(const std::filesystem::path&);
 /// What lies between the two in a line that has them in this order.
 [[nodiscard]] std::optional<std::string> between(std::string_view line, std::string_view before,
                                                  std::string_view after);
@@ -50,6 +64,15 @@ void add_group(test_suite&, std::vector<listed_test> tests, listed_test whole, t
 /// If the suite has several programs, appends an entry that runs all of them on one machine: one
 /// after the other, or some at once.
 void add_all_programs(test_suite&, bool at_once);
+
+/// One of the test programs that a command builds.
+struct built_program {
+    std::string directory;  ///< in which it starts
+    word_list command;      ///< see test_launch
+};
+/// Runs each of them, one after the other, with these further arguments. It fails if one does.
+[[nodiscard]] word_list command_of_programs(const std::vector<built_program>&,
+                                            const word_list& arguments);
 
 // ---- the real computer ----
 
@@ -106,48 +129,63 @@ void with_kept_programs(const word_list& command, const word_list& variables,
 
 [[nodiscard]] bool is_go_test(const word_list&);
 [[nodiscard]] test_suite list_go_test(const word_list&);
+[[nodiscard]] followed_suite follow_go_test(const word_list&, test_machine&);
 [[nodiscard]] bool is_go_program(const word_list&);
 [[nodiscard]] test_suite list_go_program(const word_list&);
+[[nodiscard]] followed_suite follow_go_program(const word_list&, test_machine&);
 
 [[nodiscard]] bool is_cargo_test(const word_list&);
 [[nodiscard]] test_suite list_cargo_test(const word_list&);
+[[nodiscard]] followed_suite follow_cargo_test(const word_list&, test_machine&);
 [[nodiscard]] bool is_rust_program(const word_list&);
 [[nodiscard]] test_suite list_rust_program(const word_list&);
+[[nodiscard]] followed_suite follow_rust_program(const word_list&, test_machine&);
 
 [[nodiscard]] bool is_pytest(const word_list&);
 [[nodiscard]] test_suite list_pytest(const word_list&);
+[[nodiscard]] followed_suite follow_pytest(const word_list&, test_machine&);
 
 [[nodiscard]] bool is_googletest_program(const word_list&);
 [[nodiscard]] test_suite list_googletest_program(const word_list&);
+[[nodiscard]] followed_suite follow_googletest_program(const word_list&, test_machine&);
 /// Sets the body and the reports of a command that runs this one test.
 void use_googletest(listed_test&, const std::string& name);
 
 [[nodiscard]] bool is_ctest(const word_list&);
 [[nodiscard]] test_suite list_ctest(const word_list&);
+[[nodiscard]] followed_suite follow_ctest(const word_list&, test_machine&);
 
 [[nodiscard]] bool is_maven(const word_list&);
 [[nodiscard]] test_suite list_maven(const word_list&);
+/// Requires: test_machine::builds_on_computer().
+[[nodiscard]] followed_suite follow_maven(const word_list&, test_machine&);
 
 // The last function of each adds reports to a command of --run, which selects its tests itself.
 
 [[nodiscard]] bool is_jest(const word_list&);
 [[nodiscard]] test_suite list_jest(const word_list&);
+[[nodiscard]] followed_suite follow_jest(const word_list&, test_machine&);
 [[nodiscard]] word_list observed_jest(const word_list&);
 
 [[nodiscard]] bool is_vitest(const word_list&);
 [[nodiscard]] test_suite list_vitest(const word_list&);
+[[nodiscard]] followed_suite follow_vitest(const word_list&, test_machine&);
 [[nodiscard]] word_list observed_vitest(const word_list&);
 
 [[nodiscard]] bool is_node_test(const word_list&);
 [[nodiscard]] test_suite list_node_test(const word_list&);
+[[nodiscard]] followed_suite follow_node_test(const word_list&, test_machine&);
 [[nodiscard]] word_list observed_node_test(const word_list&);
 
 [[nodiscard]] bool is_rspec(const word_list&);
 [[nodiscard]] test_suite list_rspec(const word_list&);
+[[nodiscard]] followed_suite follow_rspec(const word_list&, test_machine&);
 [[nodiscard]] word_list observed_rspec(const word_list&);
 
-/// What `npm test` or a relative runs, if the script is one simple command.
-[[nodiscard]] std::optional<word_list> script_of_package(const word_list&);
+/// What `npm test` or a relative runs, if the script is one simple command. `real_file` finds a
+/// file of the project.
+[[nodiscard]] std::optional<word_list> script_of_package(
+    const word_list&, const std::function<std::string(const std::string&)>& real_file);
 
 /// `observe` may change a test's command, and returns whether it now has the reports of a plug-in.
 using command_observer = bool (*)(word_list& command);

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include <models/suites/runners/plugin.hpp>
-#include <models/wording/failure.hpp>
+#include <models/test_runners/plugin.hpp>
 #include <partita/text/encoding.hpp>
+#include <partita/text/failure.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/text/shell_words.hpp>
 
