@@ -47,10 +47,14 @@ constexpr std::array all_excuses{
     excuse_row{excuse::leftovers, "leftovers",
                "{} kept failing, perhaps because of what an interrupted test had left", ""},
     excuse_row{excuse::untimed_query, "untimed-query", "{} had no timeout", ""},
+    excuse_row{excuse::client_timeout, "client-timeout",
+               "{} hung until the client of its request gave up", ""},
     excuse_row{excuse::quick_retry, "quick-retry", "{} was repeated a few times without a pause",
                ""},
     excuse_row{excuse::repeated_change, "repeated-change",
                "{} was repeated, and wrote to files both times", ""},
+    excuse_row{excuse::poller, "poller",
+               "{} was not judged, because that call is also made outside of all requests", ""},
     excuse_row{excuse::allowed_call, "allowed-call", "a line `allow` covered {}", ""},
     excuse_row{excuse::admin_failure, "admin-failure", "the command of {} failed", ""},
     excuse_row{excuse::leaving_exit, "leaving-exit", "{} exited while it was leaving", ""},
@@ -69,6 +73,8 @@ constexpr std::array all_excuses{
                "leave out --skip-known, or --continue in a campaign"},
     excuse_row{excuse::drawn_wait, "drawn-wait",
                "a long wait or workload that the search had drawn reached a bound", ""},
+    excuse_row{excuse::test_alone, "test-alone",
+               "a test did not pass alone, so its calls had their faults among all tests", ""},
     excuse_row{excuse::no_success, "no-success",
                "too few operations succeeded for the check to fail", ""},
     excuse_row{excuse::overlap, "overlap", "commands failed when they overlapped", ""},
@@ -110,8 +116,10 @@ excused_trials& entry_for(std::vector<excused_trials>& entries, excuse id, const
     return *entries.insert(place, {.id = id, .example = input});
 }
 
+constexpr std::size_t named_subjects_max = 4;
+
 void add_subject(excused_trials& entry, const std::string& subject) {
-    constexpr std::size_t subjects_max = 4;
+    constexpr std::size_t subjects_max = named_subjects_max + 1;  // which shows that there are more
     std::vector<std::string>& subjects = entry.subjects;
     const auto place = std::ranges::lower_bound(subjects, subject);
     if (subject.empty() || (place != subjects.end() && *place == subject)) return;
@@ -174,8 +182,10 @@ bool excuse_log::grant(excuse id, std::string_view subject) {
 
 std::string sentence_of(const excused_trials& entry) {
     std::string text(excuse_row_of(entry.id).sentence);
+    std::vector<std::string> names = entry.subjects;
+    if (names.size() > named_subjects_max) names.back() = "and others";
     if (const std::size_t mark = text.find(subject_mark); mark != std::string::npos)
-        text.replace(mark, subject_mark.size(), joined(entry.subjects));
+        text.replace(mark, subject_mark.size(), joined(names));
     return text;
 }
 

@@ -76,6 +76,33 @@ class Checks(ShopCase):
             cluster = self.shop(bug, re.findall("`(allow: .*?)`", text)[0])
             self.assertIn("allowed-call", self.text("run", cluster, f"--with={fault}"))
 
+    def test_a_star_in_a_line_stands_for_any_text(self):
+        for name, code in ("POST /ch*", 0), ("GET *", 1):
+            cluster = self.shop("twice", f"allow: effect-twice from front to back '{name}'")
+            self.text("run", cluster, f"--with=override {CALL} with 500", code=code)
+
+    def test_the_repeated_start_of_an_upload_to_s3_is_only_listed(self):
+        cluster = self.shop("twice")
+        write("front.py", FRONT.replace("/charges", "/charges?uploads"))
+        self.assertIn("repeated-change",
+                      self.text("run", cluster, f"--with=override {CALL} with 500"))
+
+    def test_a_line_also_covers_a_call_that_never_arrives(self):
+        for bug, check in ("crash", "crash"), ("stuck", "recovery"):
+            steps = ["--with=fault kill back", "--with=sleep 8", "--with=fault restart back"]
+            self.text("run", self.shop(bug), *steps, code=1)
+            cluster = self.shop(bug, f"allow: {check} from front to back 'POST /charges'")
+            self.assertIn("allowed-call", self.text("run", cluster, *steps))
+
+    def test_a_result_names_the_calls_of_a_poller(self):
+        cluster = self.shop("storm", tests="sh -c 'curl -s front; sleep 3; curl -d 1 front/orders'")
+        poller = "threading.Timer(2, call).start()"
+        write("front.py", "import threading", FRONT.replace("class H", poller + "\nclass H"))
+        fault = f"--with=reject {CALL.replace('#1', '#2')} with 503 for 1s"
+        self.assertIn("no-excuse=poller", self.text("run", cluster, fault))
+        self.assertIn("without a pause",
+                      self.text("run", cluster, fault, "--set=no-excuse=poller", code=1))
+
     def test_a_service_that_waits_for_another_at_its_start_is_no_poller(self):
         cluster = self.shop("storm")
         write("front.py", FRONT.replace("class Handler", "time.sleep(1); call()\nclass Handler"))
@@ -115,6 +142,36 @@ class Premises(ShopCase):
         self.assertIn("unknown check", self.text("run", cluster, code=2))
 
 
+class LongSuites(ShopCase):
+    def suite(self, bug, *order_test):
+        """Twenty tests that cause no call surround the one that does."""
+        idle = ["@pytest.mark.parametrize('n', range(10))", "def test_{}(n): fetch('GET')"]
+        write("test_shop.py", "import os, pytest", "state = []",
+              "def fetch(method): state.append(method); "
+              "return os.system(f'curl -fs -m 20 -X {method} http://front/orders')",
+              *(it.format("first") for it in idle), *order_test,
+              *(it.format("last") for it in idle))
+        return self.shop(bug, tests="/usr/bin/python3 -m pytest")
+
+    def test_a_call_has_its_faults_with_only_its_own_test(self):
+        cluster = self.suite("twice", "def test_order(): assert fetch('POST') == 0")
+        self.assertIn("only-test=test_shop.py::test_order", self.search(cluster, code=1))
+
+    def test_a_test_that_needs_others_has_its_faults_among_them(self):
+        needy = "def test_order(): assert state and fetch('POST') == 0"
+        text = self.search(self.suite("twice", needy), code=1)
+        self.assertIn("effect twice", text)
+        self.assertNotIn("only-test", text.partition("searched")[0])
+        text = self.text("explore", self.suite("none", needy), "--trials=8", "--no-save")
+        self.assertIn("no-excuse=test-alone", text)
+
+    def test_a_test_that_skips_itself_after_a_fault_has_not_recovered(self):
+        cluster = self.suite("stuck", "def test_order():",
+                             "    if fetch('POST') != 0: pytest.skip()")
+        self.assertIn("has skipped test_shop.py::test_order",
+                      self.text("run", cluster, f"--with=reject {CALL} with 503 for 5s", code=1))
+
+
 class ErrorReplies(ShopCase):
     def test_a_rejected_call_has_no_effect(self):
         times = self.account(self.shop("twice"), f"reject {CALL} with 429")
@@ -125,6 +182,88 @@ class ErrorReplies(ShopCase):
         times = self.account(self.shop("none"), f"override {CALL} with 503")
         error = times["front prints HTTP Error 503: Service Unavailable"][0]
         self.assertLess(times["back prints charged"][0], error)
+
+
+# A unary call of gRPC, with Node's own HTTP/2. Its argument is the content type.
+GRPC_FRONT = """const http2 = require("http2");
+const back = () => new Promise((done) => {
+    const call = http2.connect("http://back").request(
+        {":method": "POST", ":path": "/shop.Payments/Charge", "content-type": process.argv[2]});
+    let status;
+    for (const event of ["response", "trailers"])
+        call.on(event, (it) => { status = it["grpc-status"] ?? it[":status"]; });
+    call.on("error", () => {}).on("close", () => done(status)).resume();
+    call.session.on("error", () => {});
+    call.setTimeout(2000, () => call.close());
+    call.end(Buffer.from([0, 0, 0, 0, 1, 7]));
+});
+require("http").createServer(async (request, reply) => {
+    for (let attempt = 0; attempt < 2; ++attempt) {
+        const status = await back();
+        console.log("status " + status);
+        if (status === "0") break;
+        await new Promise((done) => setTimeout(done, 500));
+    }
+    reply.end();
+}).listen(80);"""
+GRPC_BACK = """const fs = require("fs");
+const file = fs.openSync("charges", "a");
+require("http2").createServer().on("stream", (stream) => stream.resume().on("error", () => {})
+    .on("end", () => {
+        fs.writeSync(file, "1");
+        fs.fsyncSync(file);
+        console.log("charged");
+        if (stream.destroyed) return;
+        stream.respond({"content-type": "application/grpc"}, {waitForTrailers: true});
+        stream.on("wantTrailers", () => stream.sendTrailers({"grpc-status": "0"}));
+        stream.end(Buffer.from([0, 0, 0, 0, 0]));
+    })).listen(80);"""
+
+
+# Node closes the connection of a client that leaves, whether or not its handler goes on.
+PATIENT_FRONT = """require("http").createServer((request, reply) => {
+    const call = require("http").request("http://back/charges", {method: "POST", agent: false});
+    call.on("response", () => reply.end()).on("error", () => reply.end()).end("1");
+    if (process.argv[2] === "cancels") reply.on("close", () => call.destroy());
+}).listen(80);"""
+
+
+class LeavingClients(ShopCase):
+    def hang(self, behaviour, test_options, code):
+        write("front.js", PATIENT_FRONT)
+        write("back.py", BACK)
+        cluster = self.cluster(
+            "user: root", f"node front: node front.js {behaviour}", "node back: python3 back.py",
+            f"tests: curl -fsS {test_options} -d 1 http://front/orders")
+        return self.text("run", cluster, f"--with=hang {CALL}", code=code)
+
+    def test_a_call_that_outlives_its_client_fails_whether_or_not_the_test_gives_up(self):
+        for options in "", "-m 5":
+            self.assertIn("has no timeout", self.hang("waits", options, code=1))
+
+    def test_a_call_that_ends_with_its_client_is_only_listed(self):
+        for options in "", "-m 5":
+            self.assertIn("no-excuse=client-timeout", self.hang("cancels", options, code=0))
+
+
+class Http2(ShopCase):
+    def services(self, content_type):
+        write("front.js", GRPC_FRONT)
+        write("back.js", GRPC_BACK)
+        return self.cluster("user: root", f"node front: node front.js {content_type}",
+                            "node back: node back.js", "tests: curl -fsS -d 1 http://front/orders")
+
+    def test_a_default_search_finds_a_second_effect_of_a_grpc_call(self):
+        self.assertIn("effect twice", self.search(self.services("application/grpc"), code=1))
+
+    def test_each_error_has_its_equivalent(self):
+        for content_type, method, statuses in [("application/grpc", "", {429: 8, 500: 13, 503: 14}),
+                                               ("text/plain", "POST /", {503: 503})]:
+            call = f'back at receive front -> back "{method}shop.Payments/Charge" #1'
+            for error, status in statuses.items():
+                times = self.account(self.services(content_type), f"reject {call} with {error}")
+                self.assertEqual(len(times[f"front prints status {status}"]), 1)
+                self.assertEqual(len(times["back prints charged"]), 2)  # one for each run
 
 
 if __name__ == "__main__":

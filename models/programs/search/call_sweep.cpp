@@ -2,15 +2,20 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <string_view>
 
 #include <partita/text/list.hpp>
+#include <partita/trials/supervision.hpp>
 
 namespace partita::detail {
 namespace {
 
 constexpr std::size_t swept_calls_max = 2'000;
 constexpr std::size_t swept_pairs_max = 10'000;
+constexpr std::size_t swept_repeats_max = 50;  ///< of one call within one request
+/// A short suite runs whole, which also shows a fault that breaks another test than its own.
+constexpr std::size_t short_suite_tests_max = 8;
 
 enum class call_sort : std::uint8_t {
     http,
@@ -28,8 +33,9 @@ struct sweep_fault {
     bool is_lasting = false;
 };
 
-/// All calls get one fault before any gets the next, so the first rows are one for each check. An
-/// error that lasts must outlast the usual bound of `recovers`.
+/// The first rows, which between them serve each check.
+constexpr std::size_t leading_faults = 3;
+/// An error that lasts must outlast the usual bound of `recovers`.
 constexpr auto sweep_faults = std::to_array<sweep_fault>({
     {"500 after the effect", fault_kind::error_reply, "override", "with 500"},
     {"no reply", fault_kind::hang, "hang", ""},
@@ -70,13 +76,19 @@ duration last_fault_time(const measured_trial& trial) {
     return last;
 }
 
+/// A guess if tests run at the same time, or if a service works in the background.
+std::string test_at(const std::vector<test_mark>& tests, duration time) {
+    const auto next = std::ranges::upper_bound(tests, time, {}, &test_mark::time);
+    return next == tests.begin() ? "" : std::prev(next)->name;
+}
+
 }  // namespace
 
 /// The same call runs other code in another request, and so does its repetition within one.
 std::vector<std::pair<std::string, call_sweep::call_place>> call_sweep::calls_in(
     const shared_trial& trial) {
     // After a fault, most repeats are retries.
-    const std::size_t repeats_max = trial->schedule.deviations.empty() ? 50 : 3;
+    const std::size_t repeats_max = trial->schedule.deviations.empty() ? swept_repeats_max : 3;
     std::vector<std::pair<std::string, call_place>> calls;
     std::map<node_id, std::vector<open_request>> requests;
     std::map<std::pair<node_id, std::uint32_t>, std::size_t> unanswered;  // indices of `calls`
@@ -93,13 +105,16 @@ std::vector<std::pair<std::string, call_sweep::call_place>> call_sweep::calls_in
         const site_class& own = trial->classes.at(each.series);
         if (each.receives_call()) {
             std::string name = own.service + ": " + own.activity;
+            std::size_t repeat = 1;
             if (std::vector<open_request>& open = requests[each.peer]; !open.empty()) {
-                const std::size_t count = std::min(++open.back().calls[each.series], repeats_max);
+                repeat = ++open.back().calls[each.series];
+                const std::size_t count = std::min(repeat, repeats_max);
                 name += (count == 1 ? "" : " #" + std::to_string(count)) + ", within " +
                         open.back().activity;
             }
             unanswered[{each.node, each.connection}] = calls.size();
-            calls.emplace_back(std::move(name), call_place{trial, &each});
+            calls.emplace_back(std::move(name),
+                               call_place{.trial = trial, .request = &each, .repeat = repeat});
         }
         if (each.protocol == request_protocol::http)
             requests[each.node].push_back({each.connection, own.activity});
@@ -143,7 +158,38 @@ std::optional<std::size_t> call_sweep::add_call(const std::string& name, const c
 }
 
 void call_sweep::learn_world(const shared_trial& world) {
-    for (const auto& [name, place] : calls_in(world)) add_call(name, place);
+    constexpr std::size_t saving_max = 50;
+    const bool is_long = world->tests.size() > short_suite_tests_max;
+    if (is_long) {
+        saving_ = static_cast<std::uint32_t>(
+            std::min(world->tests.size() / short_suite_tests_max, saving_max));
+    }
+    for (const auto& [name, place] : calls_in(world)) {
+        has_many_repeats_ = has_many_repeats_ || place.repeat > swept_repeats_max;
+        const std::size_t count = calls_.size();
+        if (add_call(name, place) != count || !is_long) continue;
+        known_call& call = calls_.back();
+        call.test = test_at(world->tests, place.request->time);
+        if (const auto alone = single_tests_.find(call.test); alone != single_tests_.end())
+            move_to_test(call, alone->second);
+    }
+}
+
+void call_sweep::move_to_test(known_call& call, const shared_trial& trial) {
+    call.test.clear();
+    if (!trial) return;
+    for (const auto& [name, place] : calls_in(trial)) {
+        if (name != call.name || (call.place.reply != nullptr && place.reply == nullptr)) continue;
+        call.place = place;
+        return;
+    }
+}
+
+void call_sweep::learn_single_test(const std::string& test, const shared_trial& trial) {
+    single_tests_[test] = trial;
+    for (known_call& each : calls_) {
+        if (each.test == test) move_to_test(each, trial);
+    }
 }
 
 void call_sweep::learn_turn(const sweep_turn& turn, const shared_trial& trial) {
@@ -178,10 +224,16 @@ void call_sweep::note_tried(const sweep_turn& turn) {
     }
 }
 
+/// All calls get one fault before any gets the next. Calls often share a mistake, so the leading
+/// faults take turns from call to call, and a short search has each of them.
 std::optional<call_sweep::pair_key> call_sweep::next_single() const {
-    for (std::size_t fault = 0; fault < sweep_faults.size(); ++fault) {
+    for (std::size_t round = 0; round < sweep_faults.size(); ++round) {
         for (std::size_t call = 0; call < calls_.size(); ++call) {
-            if (calls_[call].states[fault] == state::waiting) return pair_key{call, fault};
+            const std::size_t fault =
+                round < leading_faults ? (round + call) % leading_faults : round;
+            if (calls_[call].states[fault] == state::waiting &&
+                !awaited_tests_.contains(calls_[call].test))
+                return pair_key{call, fault};
         }
     }
     return std::nullopt;
@@ -198,6 +250,12 @@ std::pair<sweep_turn, schedule> call_sweep::with_line(sweep_turn turn, const cal
 
 std::pair<sweep_turn, schedule> call_sweep::take_single() {
     const auto [call, fault] = next_single().value();
+    if (const std::string& test = calls_[call].test; !test.empty()) {
+        awaited_tests_.insert(test);
+        schedule alone = calls_[call].place.trial->schedule;
+        alone.application.parameters[std::string(only_test_parameter)] = test;
+        return {{.single_test = test}, std::move(alone)};
+    }
     calls_[call].states[fault] = state::taken;
     return with_line({call, fault}, calls_[call].place);
 }
@@ -251,7 +309,11 @@ void call_sweep::report(explore_outcome& outcome) const {
     if (is_full_) outcome.add_shortfall("more than 2,000 calls, or 10,000 pairs of them");
     if (!calls_.empty())
         outcome.left_out.emplace_back("429 after a call's effect, and all faults at each pair");
-    outcome.is_saturated = outcome.is_saturated && !has_single() && !has_pair();
+    if (std::ranges::any_of(single_tests_, [](const auto& it) { return it.second != nullptr; }))
+        outcome.left_out.emplace_back("the other tests after a fault at one test's call");
+    if (has_many_repeats_) outcome.left_out.emplace_back("the repeats of a call after the 50th");
+    outcome.is_saturated = outcome.is_saturated && !has_single() && !has_pair() &&
+                           awaited_tests_.size() == single_tests_.size();
 }
 
 }  // namespace partita::detail

@@ -21,11 +21,14 @@ struct sweep_turn {
     std::size_t fault = 0;                    ///< a row of the table in call_sweep.cpp
     std::optional<std::size_t> first_call{};  ///< set if it is the second of a pair
     deviation line{};
+    /// Unless empty, the trial has no fault. It shows which calls this test causes alone.
+    std::string single_test{};
 };
 
 /// Tries each fault at each call between services, and then at pairs of calls, as Filibuster does
 /// (Meiklejohn et al., SoCC 2021). A trial with such a fault may show new calls, which join the
-/// others. The output depends only on the sequence of calls.
+/// others. In a long suite, the trials of a call run only the test that causes it. The output
+/// depends only on the sequence of calls.
 class call_sweep {
    public:
     /// The arguments must outlive this.
@@ -35,11 +38,15 @@ class call_sweep {
     void learn_world(const shared_trial&);
     /// For the trial of a turn, which has held.
     void learn_turn(const sweep_turn&, const shared_trial&);
+    /// For the trial of sweep_turn::single_test, which is null unless it has held.
+    void learn_single_test(const std::string& test, const shared_trial&);
     /// The fault of the turn has acted, and the trial has a verdict.
     void note_tried(const sweep_turn&);
 
     [[nodiscard]] bool has_single() const { return next_single().has_value(); }
     [[nodiscard]] bool has_pair() const { return !waiting_pairs_.empty(); }
+    /// About how many trials of one test cost as much as one of all. 1 for a short suite.
+    [[nodiscard]] std::uint32_t saving() const { return saving_; }
     // These return the whole schedule too. Each requires its function above.
     [[nodiscard]] std::pair<sweep_turn, schedule> take_single();
     [[nodiscard]] std::pair<sweep_turn, schedule> take_pair();
@@ -55,6 +62,7 @@ class call_sweep {
         shared_trial trial;
         const moment* request = nullptr;
         const moment* reply = nullptr;  ///< may be null
+        std::size_t repeat = 1;         ///< its number among the equal calls of its request
     };
     enum class state : std::uint8_t { unsuitable, waiting, taken, tried };
     struct known_call {
@@ -62,6 +70,8 @@ class call_sweep {
         call_place place;
         bool is_revealed = false;     ///< only a trial with a fault has it
         std::vector<state> states{};  ///< by fault
+        /// Unless empty, the call waits for a trial in which this test runs alone.
+        std::string test{};
     };
     struct call_pair {
         call_place second;  ///< in a trial with a fault at the first call
@@ -73,6 +83,8 @@ class call_sweep {
         const shared_trial&);
     /// Returns its index, or nothing if there are too many.
     std::optional<std::size_t> add_call(const std::string& name, const call_place&);
+    /// Moves it into the trial of its test, if that has the call.
+    static void move_to_test(known_call&, const shared_trial&);
     [[nodiscard]] bool suits(std::size_t fault, const call_place&) const;
     /// For the second call of a pair.
     [[nodiscard]] std::vector<std::size_t> suitable_faults(const call_place&) const;
@@ -86,7 +98,11 @@ class call_sweep {
     std::set<std::pair<node_id, node_id>> queried_;  // the links whose queries get a hang
     std::map<pair_key, call_pair> pairs_;
     std::vector<pair_key> waiting_pairs_;
+    std::set<std::string> awaited_tests_;               // whose trials have been drawn
+    std::map<std::string, shared_trial> single_tests_;  // that have run; null unless they have held
+    std::uint32_t saving_ = 1;
     bool is_full_ = false;
+    bool has_many_repeats_ = false;
 };
 
 }  // namespace partita::detail

@@ -335,6 +335,16 @@ program_draft program_generator::finish(schedule draft, std::vector<program_draf
 
 // ---- the shapes ----
 
+// The other shapes run all tests, and keep their share of the work.
+std::uint32_t program_generator::weight_of_calls() const {
+    return sweep_ && sweep_->has_single() ? program_odds.each_call * sweep_->saving() : 0;
+}
+
+std::uint32_t program_generator::weight_of_call_pairs() const {
+    const bool is_due = sweep_ && !sweep_->has_single() && sweep_->has_pair();
+    return is_due ? program_odds.call_pairs * sweep_->saving() : 0;
+}
+
 program_draft program_generator::as_draft(std::pair<sweep_turn, schedule> lines) {
     program_draft draft = finish(std::move(lines.second));
     draft.stands_alone = call_sweep::is_lasting(draft.schedule);

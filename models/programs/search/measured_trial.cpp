@@ -271,7 +271,9 @@ void mark_messages(std::vector<moment>& moments) {
 measured_trial::measured_trial(partita::schedule input, const trial_report& report,
                                const std::vector<node_id>& nodes,
                                const std::vector<node_id>& faulty_clients, const name_map& hosts)
-    : schedule(std::move(input)), deviation_times(schedule.deviations.size(), duration::max()) {
+    : schedule(std::move(input)),
+      deviation_times(schedule.deviations.size(), duration::max()),
+      tests(report.tally.timeline.tests) {
     std::vector<node_id> servers = nodes;
     std::erase_if(servers, [&](node_id it) { return is_among(faulty_clients, it); });
     const std::vector<duration>& times = report.tally.timeline.site_times;

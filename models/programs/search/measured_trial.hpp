@@ -37,6 +37,7 @@ struct measured_trial {
     bool has_datagrams = false;
     /// The time of each deviation's site, or the maximum if it was not met.
     std::vector<duration> deviation_times;
+    std::vector<test_mark> tests;  ///< see trial_timeline
 };
 
 }  // namespace partita::detail

@@ -273,14 +273,22 @@ bool program_generator::learn(const program_draft& draft, const schedule& trial,
         has_failed_ = true;
         remember_failure(draft, report.violation.value());
     }
+    const auto measure = [&] {
+        return std::make_shared<const measured_trial>(
+            draft.schedule, report, nodes_, application_.faulty_clients, application_.host_names);
+    };
+    if (draft.runs_single_test()) {
+        sweep_.value().learn_single_test(draft.turn.value().single_test,
+                                         report.verdict == verdict::holds ? measure() : nullptr);
+        return true;
+    }
     const bool has_met_call = draft.turn && has_met(draft.turn->line, trial, report);
     if (has_met_call && report.verdict != verdict::inconclusive)
         sweep_.value().note_tried(*draft.turn);
     // Only an error that outlasts all retries reveals the fallback behind them.
     const bool may_reveal = has_met_call && draft.stands_alone && report.verdict == verdict::holds;
     if (first_world_ && !is_origin && !may_reveal && draft.aims.empty()) return has_news;
-    const auto measured = std::make_shared<const measured_trial>(
-        draft.schedule, report, nodes_, application_.faulty_clients, application_.host_names);
+    const shared_trial measured = measure();
     if (!first_world_) {
         first_world_ = measured;
         (void)signs_.claim(signs.all);

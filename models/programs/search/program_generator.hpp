@@ -42,6 +42,8 @@ struct program_draft {
     /// Set if an earlier search has left it; see search_recall::take().
     std::optional<std::pair<std::uint64_t, remembered_trial>> recalled{};
     std::optional<sweep_turn> turn{};
+
+    [[nodiscard]] bool runs_single_test() const { return turn && !turn->single_test.empty(); }
 };
 
 /// Draws the faults for programs that bring their own clients. Their trials are expensive, so it
@@ -95,10 +97,8 @@ class program_generator {
     [[nodiscard]] std::uint32_t weight_of_full_stops() const;
     [[nodiscard]] std::uint32_t weight_of_long_faults() const;
     [[nodiscard]] std::uint32_t weight_of_operations() const;
-    [[nodiscard]] bool has_untried_calls() const { return sweep_ && sweep_->has_single(); }
-    [[nodiscard]] bool has_untried_pairs() const {
-        return sweep_ && !sweep_->has_single() && sweep_->has_pair();
-    }
+    [[nodiscard]] std::uint32_t weight_of_calls() const;
+    [[nodiscard]] std::uint32_t weight_of_call_pairs() const;
     [[nodiscard]] bool is_turn_of_growth() const;
     [[nodiscard]] bool is_turn_of_first_start() const;
     [[nodiscard]] std::uint64_t first_start_draws() const { return first_start_draws_; }

@@ -186,10 +186,9 @@ constexpr std::array shapes_of_programs{
     program_shape{"stalls", weigh_stalls, draw_stalls},
     program_shape{"stalls in a fault", weigh_stalls_in_fault, draw_stalls_in_fault},
     // Existing tests.
-    program_shape{"each call", weight_if<program_odds.each_call, &programs::has_untried_calls>,
+    program_shape{"each call", weight_by<&programs::weight_of_calls>,
                   of_programs<&programs::draw_at_call>},
-    program_shape{"pairs of calls",
-                  weight_if<program_odds.call_pairs, &programs::has_untried_pairs>,
+    program_shape{"pairs of calls", weight_by<&programs::weight_of_call_pairs>,
                   of_programs<&programs::draw_at_pair>}};
 // clang-format on
 
@@ -317,8 +316,12 @@ class program_shapes final : public shape_table, private spare_trials {
             report.verdict == verdict::inconclusive &&
             (draft.purpose == world_purpose::idle_time ||
              ((draft.growth > 1 || draft.has_long_fault) && is_at_bound(report.violation.value())));
+        std::optional<excuse> discarded_by;
+        if (is_too_long) discarded_by = excuse::drawn_wait;
+        if (report.verdict == verdict::inconclusive && draft.runs_single_test())
+            discarded_by = excuse::test_alone;
         return {.is_fresh = is_fresh,
-                .discarded_by = is_too_long ? std::optional(excuse::drawn_wait) : std::nullopt,
+                .discarded_by = discarded_by,
                 .disturbs_first_start = draft.disturbs_first_start};
     }
 

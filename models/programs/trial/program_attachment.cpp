@@ -161,6 +161,8 @@ class program_attachment final : public trial_attachment {
     void add_to_tally(outcome& result, time_point steps_start) {
         trial_tally& tally = result.tally;
         if (timeline_) tally.timeline = timeline_->take(steps_start, app_.prologue != nullptr);
+        for (const auto& [name, time] : parts_.resources.test_starts)
+            tally.timeline.tests.push_back({name, time - steps_start});
         // Without a set-up, the boot of the machines is what trials share.
         if (timeline_ && !app_.prologue) tally.setup_work = timeline_->work_before_requests();
         for (const output_mark& each : tally.timeline.lines)

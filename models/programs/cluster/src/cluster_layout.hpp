@@ -19,6 +19,10 @@
 #include "tests/call_rules.hpp"
 
 /// What a cluster file describes; see docs/cluster-files.md.
+namespace partita::engine {
+struct followed_suite;
+}
+
 namespace partita::detail {
 
 inline constexpr std::size_t cluster_hosts_max = 254;
@@ -83,6 +87,8 @@ struct cluster_host {
     bool awaits_connections = false;  ///< it is ready when it listens, because it has no probes
     bool may_print_logs = false;      ///< only those of its lines that are events are history
     bool runs_tests = false;          ///< a client that may fail during a fault, and runs again
+    /// Of such a client, unless its runner is unknown.
+    std::shared_ptr<const engine::followed_suite> suite{};
 
     // The lifecycle of a server; see docs/phases.md.
     bool is_spared = false;  ///< it has no faults

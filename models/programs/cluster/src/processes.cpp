@@ -37,6 +37,7 @@
 #include "property_parts.hpp"
 #include "ready_step.hpp"
 #include "recovery.hpp"
+#include "tests/test_lines.hpp"
 #include "tests/test_phases.hpp"
 #include "verdicts.hpp"
 #include "workload/cluster_workload.hpp"
@@ -93,6 +94,11 @@ result<void> check_cluster(const cluster_file& file, const settings& parameters)
         program target = cluster->hosts.front().program;
         apply_test_settings(parameters, target);
         if (auto status = check_program(target); !status) return status;
+    }
+    if (parameters.has(only_test_parameter) && !parameters.is(only_test_parameter, "none") &&
+        !can_select_tests(*cluster)) {
+        return fail(error_code::bad_input,
+                    "only-test: expected one line `tests`, with a runner that Partita knows");
     }
     if (auto status = file.check_varied_values(parameters); !status) return status;
     const std::size_t count = cluster->node_count();
@@ -240,13 +246,15 @@ void add_tests(application& app, const cluster_layout& cluster) {
     if (!cluster.stepped_client()) app.workload.clear();
     app.parameters.push_back({std::string(single_use_parameter), "none",
                               "the tests that do not pass twice; a trial adds them itself"});
+    app.parameters.push_back(
+        {std::string(only_test_parameter), "none", "the name of the one test that runs"});
     app.amend = [others = app.amend](const trace& log, const settings& parameters) {
         const auto amendment = others(log, parameters);
         return amendment ? amendment : amend_single_use(log);
     };
     const application parts =
         define_application(app.name).tells<test_run_end>([](const test_run_end& it) {
-            return it.failed_tests.empty() ? "passes" : "fails " + joined(it.failed_tests);
+            return it.failed_tests.empty() ? "passes" : "fails: " + joined(it.failed_tests);
         });
     app.told.push_back(parts.told.front());
 }
@@ -333,7 +341,9 @@ application cluster_application(const shared_file& file) {
             .bounds({.command_max = std::chrono::hours(24),
                      .settle_max = std::chrono::milliseconds(10)})
             .always(cluster_properties(file, host_names_of(cluster)))
-            .tells<recovery_failure>([](const recovery_failure&) { return "does not recover"; })
+            .tells<recovery_failure>([](const recovery_failure& it) {
+                return it.is_violation ? "does not recover" : "";
+            })
             .tells<program_start>([](const program_start&) { return "starts"; })
             .tells<program_killed>([](const program_killed& it) { return it.description; })
             .tells<policy_exit>([](const policy_exit& it) { return it.description; })
@@ -382,6 +392,12 @@ application runnable_cluster(const shared_file& file) {
     app.varied_values = file->varied_values();
     app.host_names = host_names_of(usual);
     app.remarks = usual.remarks;
+    for (const cluster_host& each : usual.hosts) {
+        const std::string id = each.address.node.name();
+        if (!can_name_node(each.address.name) && each.address.name != id)
+            app.remarks.push_back("faults call the machine " + each.address.name + " " + id +
+                                  ", because its name has another meaning in a schedule");
+    }
     if (const cluster_host* const host = usual.template_host()) add_template(app, host->tests);
     if (usual.workload) add_workload(app, *usual.workload);
     if (usual.operations) add_operation_steps(app, file);

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <partita/runtime/ids.hpp>
@@ -68,6 +69,8 @@ struct trial_resources {
     /// A program has read random bytes, the date, or a directory whose order follows the seed.
     bool uses_chance = false;
     std::shared_ptr<call_log> calls{};  ///< set by the first machine that logs its calls
+    /// The names of existing tests, and when each began. See trial_timeline::tests.
+    std::vector<std::pair<std::string, time_point>> test_starts{};
 };
 
 }  // namespace partita

@@ -40,6 +40,13 @@ call_recorder::~call_recorder() {
 }
 
 void call_recorder::begin_call(const request_part& part, time_point now) {
+    if (part.traits.protocol == request_protocol::http && part.traits.stream != 0) {
+        const auto [first, is_new] = streams_.try_emplace(part.traits.stream, log_->calls.size());
+        if (!is_new) {
+            log_->calls[first->second].is_stream = true;
+            return;
+        }
+    }
     // Messages that get no reply would make each later step slower.
     if (open_.size() == requests::open_requests_max) open_.erase(open_.begin());
     newest_ = log_->calls.size();
@@ -78,6 +85,7 @@ void call_recorder::on_caller_bytes(std::string_view bytes, time_point now) {
         if (newest == open_.rend()) continue;
         logged_call& call = log_->calls[newest->index];
         if (part.traits.is_cancellation) {
+            call.is_abandoned = !call.handled;
             if (!call.handled) call.handled = log_->next(now);
             end_call(call, now, true);
             continue;
@@ -110,8 +118,11 @@ void call_recorder::on_program_bytes(std::string_view bytes, time_point now) {
 }
 
 void call_recorder::on_caller_end(time_point now) {
-    for (const open_call& each : open_)
-        end_call(log_->calls[each.index], now, expects_reply(log_->calls[each.index]));
+    for (const open_call& each : open_) {
+        logged_call& call = log_->calls[each.index];
+        call.is_abandoned = call.is_abandoned || !call.handled;
+        end_call(call, now, expects_reply(call));
+    }
     forget_finished();
 }
 

@@ -57,10 +57,11 @@ class call_recorder {
     requests::connection_reader reader_;
     requests::name_counts counts_;
     std::string lost_bytes_;
-    std::vector<open_call> open_;                  // not yet both handled and ended
-    std::size_t newest_ = 0;                       // the index of the last call
-    std::vector<std::size_t> last_answered_;       // by the last bytes of the program
-    std::map<std::uint32_t, proxy_fault> faults_;  // by stream
+    std::vector<open_call> open_;                   // not yet both handled and ended
+    std::size_t newest_ = 0;                        // the index of the last call
+    std::vector<std::size_t> last_answered_;        // by the last bytes of the program
+    std::map<std::uint32_t, proxy_fault> faults_;   // by stream
+    std::map<std::uint32_t, std::size_t> streams_;  // of HTTP/2: the index of the call of each
 };
 
 }  // namespace partita::detail

@@ -411,8 +411,11 @@ bool program_network::report_changes(entry it) {
         report(protocol::tcp_connect{key});
     } else if (changes.is_connected) {
         connected_ = key;
+        end.has_connected = true;
         report(protocol::tcp_connected{key});
     }
+    if (changes.error != 0 || (end.connection.is_closed() && !end.has_connected))
+        log_broken_link(it);
     const bool has_more = end.served && relay_arrivals(it, changes);
     if (changes.acknowledged_bytes != 0) {
         const auto bytes = static_cast<std::uint32_t>(changes.acknowledged_bytes);

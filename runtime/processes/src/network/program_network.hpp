@@ -74,6 +74,7 @@ class program_network {
         time_point deadline = tcp::never;  ///< its entry in deadlines_
         time_point expiry = tcp::never;    ///< its last entry in expiries_
         bool is_passive = false;
+        bool has_connected = false;  ///< of an active one
         bool awaits_accept = false;
         bool awaits_space = false;
         bool is_touched = false;                      ///< it is in touched_
@@ -129,6 +130,7 @@ class program_network {
 
     // served_calls.cpp
     void begin_serving(entry);
+    void log_broken_link(entry);
     [[nodiscard]] std::optional<call_failure> lasting_failure_of(const route&) const;
     void pass_on(entry, const relayed_bytes&);
     /// Removes from the changes what the program must not learn. Returns as report_changes().

@@ -17,6 +17,13 @@ void program_network::begin_serving(entry it) {
     }
 }
 
+void program_network::log_broken_link(entry it) {
+    const auto& [key, end] = *it;
+    // An address outside the simulated network has no host.
+    if (!log_ || end.is_passive || key.peer_host == 0 || key.peer_host > hosts_.size()) return;
+    log_->broken_links[{node_, hosts_[key.peer_host - 1U].node}] = now_;
+}
+
 std::optional<call_failure> program_network::lasting_failure_of(const route& key) const {
     const node_id caller = hosts_.at(key.peer_host - 1U).node;
     const auto newest =

@@ -47,7 +47,10 @@ std::string keyword_in(std::string_view text, std::string_view fallback) {
     return word;
 }
 
-bool is_idempotent(std::string_view method) {
+bool is_idempotent(std::string_view method, std::string_view target) {
+    // All libraries for S3 repeat the start of an upload. The first one stays empty, and expires.
+    if (method == "POST" && (target.ends_with("?uploads") || target.ends_with("?uploads=")))
+        return true;
     constexpr std::array methods{"GET", "HEAD", "OPTIONS", "TRACE", "PUT", "DELETE", "QUERY"};
     return std::ranges::count(methods, method) != 0;
 }

@@ -67,8 +67,8 @@ void append_content(std::string& content, std::string_view bytes);
 [[nodiscard]] std::string path_pattern(std::string_view target);
 /// `Service Unavailable` for 503.
 [[nodiscard]] std::string reason_phrase(std::uint16_t status);
-/// As RFC 9110 defines it.
-[[nodiscard]] bool is_idempotent(std::string_view method);
+/// Whether a caller may repeat the request: as RFC 9110 defines it, or as the protocol of S3 does.
+[[nodiscard]] bool is_idempotent(std::string_view method, std::string_view target);
 
 // For each protocol: whether a connection begins like it, and its decoder.
 

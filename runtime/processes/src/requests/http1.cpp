@@ -98,7 +98,7 @@ class http1_decoder final : public decoder {
     int begin_request() {
         open_.push_back({method_ + " " + path_pattern(target_), method_ == "HEAD"});
         sink_->begin(0, open_.back().name, false);
-        sink_->describe(0, {.is_idempotent = is_idempotent(method_)});
+        sink_->describe(0, {.is_idempotent = is_idempotent(method_, target_)});
         sink_->add(0, method_ + " " + target_ + " ");
         target_.clear();
         return 0;

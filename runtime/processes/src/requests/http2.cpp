@@ -167,7 +167,7 @@ class http2_decoder final : public decoder {
                             {{is_grpc, is_grpc}}};
             if (is_grpc) return;
             sink.begin(id, streams_[id].name, false);
-            sink.describe(id, {.is_idempotent = is_idempotent(method)});
+            sink.describe(id, {.is_idempotent = is_idempotent(method, path)});
             return sink.add(id, method + " " + path + " ");
         }
         const auto it = streams_.find(id);

@@ -43,8 +43,10 @@ enum class excuse : std::uint8_t {
     single_use,
     leftovers,
     untimed_query,
+    client_timeout,
     quick_retry,
     repeated_change,
+    poller,
     allowed_call,
     // Of one trial: the operation of a cluster.
     admin_failure,
@@ -59,6 +61,7 @@ enum class excuse : std::uint8_t {
     other_order,
     known_failure,
     drawn_wait,
+    test_alone,
     no_success,
     overlap,
     survey,

@@ -116,6 +116,12 @@ struct children_mark {
     std::chrono::nanoseconds time{0};
 };
 
+/// From this time on, an existing test is the one that runs; see application::has_tests.
+struct test_mark {
+    std::string name;
+    std::chrono::nanoseconds time{0};
+};
+
 /// When things happened in a trial of programs. Times count from the beginning of the first step.
 struct trial_timeline {
     std::vector<std::chrono::nanoseconds> site_times;  ///< of trial_report::sites
@@ -125,6 +131,7 @@ struct trial_timeline {
     /// For each digest in site_traffic::request, the first name that has it.
     std::map<std::uint32_t, std::string> request_names{};
     std::vector<children_mark> children{};
+    std::vector<test_mark> tests{};  ///< of their first run, if each can run alone
 };
 
 /// The code of one executable or library that programs have entered.

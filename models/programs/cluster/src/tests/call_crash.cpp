@@ -11,9 +11,10 @@
 namespace partita::detail {
 namespace {
 
+constexpr std::chrono::seconds reaction_time_max(5);
+
 /// The last call of the node, if that has just failed.
 const logged_call* recently_failed_call(const call_log& log, node_id caller, time_point now) {
-    constexpr std::chrono::seconds reaction_time_max(5);
     // A crash also ends the calls that are under way, but the callee learns that only later.
     const auto last = std::find_if(log.calls.rbegin(), log.calls.rend(), [&](const auto& it) {
         return it.caller == caller &&
@@ -32,7 +33,15 @@ std::optional<call_crash> crash_at_call(const cluster_layout& cluster, supervise
         return std::nullopt;
     const logged_call* const call =
         recently_failed_call(*shared.calls, server.node(), server.now());
-    if (call == nullptr) return std::nullopt;
+    if (call == nullptr) {
+        // Many services exit if they cannot connect, and rely on their restart policy.
+        const std::optional<logged_call> lost =
+            allowed_but_lost(cluster, call_check::crash, *shared.calls, server.node(),
+                             server.now() - reaction_time_max);
+        if (!lost || !shared.excuses.grant(excuse::allowed_call, call_text(cluster, *lost)))
+            return std::nullopt;
+        return call_crash{.is_allowed = true, .end = end};
+    }
     const std::string subject = call_text(cluster, *call);
     call_crash crash{.is_allowed = is_allowed(cluster, call_check::crash, *call) &&
                                    shared.excuses.grant(excuse::allowed_call, subject),

@@ -22,6 +22,8 @@ bool is_open_at(const logged_call& request, std::uint64_t position) {
     return !request.handled || request.handled->position > position;
 }
 
+bool hangs(const logged_call& call) { return call.fault == proxy_fault::hang && !call.end; }
+
 struct stored_change {
     node_id node;
     bool is_synced = false;
@@ -62,16 +64,21 @@ class call_reviewer {
    public:
     call_reviewer(const call_log& log, const review_times& times) : log_(log), times_(times) {}
 
-    call_review run() && {
+    call_review run(poller_rule pollers) && {
         // What a service also calls outside of all requests is a poller's.
         std::vector<std::vector<std::size_t>> requests(log_.calls.size());
         for (std::size_t index = 0; index < log_.calls.size(); ++index) {
             requests[index] = follow_requests(index);
-            if (requests[index].empty()) note_background(log_.calls[index]);
+            if (requests[index].empty() && pollers == poller_rule::exempt)
+                note_background(log_.calls[index]);
         }
         for (std::size_t index = 0; index < log_.calls.size(); ++index) {
-            if (!requests[index].empty() && !background_.contains(key_of(log_.calls[index])))
+            if (requests[index].empty()) continue;
+            if (!background_.contains(key_of(log_.calls[index]))) {
                 add_attempt(index, requests[index]);
+            } else if (log_.calls[index].fault && !review_.polled_call) {
+                review_.polled_call = index;
+            }
         }
         judge_open_requests();
         review_.is_waiting =
@@ -102,7 +109,9 @@ class call_reviewer {
             open, [&](std::size_t it) { return !is_open_at(log_.calls[it], call.begin.position); });
         std::vector<std::size_t> newest(open.end() - std::min(rivals_max, std::ssize(open)),
                                         open.end());
-        if (call.protocol == request_protocol::http && call.begin.position >= times_.first_position)
+        // A stream may stay open indefinitely, and need have no reply.
+        if (call.protocol == request_protocol::http && !call.is_stream &&
+            call.begin.position >= times_.first_position)
             open_requests_[call.callee].push_back(index);
         return newest;
     }
@@ -124,8 +133,20 @@ class call_reviewer {
             ++chain.attempts;
             judge_pace(chain);
         }
+        judge_cancellation(chains_[entry->second]);
         judge_effect(chains_[entry->second], requests);
         judge_altered_effect(chains_[entry->second]);
+    }
+
+    void judge_cancellation(const attempt_chain& chain) {
+        constexpr std::chrono::seconds reaction_time_max(1);
+        const logged_call& call = log_.calls[chain.last];
+        const logged_call& request = log_.calls[chain.request];
+        if (call.fault != proxy_fault::hang || !call.end || !request.is_abandoned || !request.end)
+            return;
+        if (request.end->position < call.end->position &&
+            call.end->time - request.end->time <= reaction_time_max)
+            add_finding(call_mistake::client_timeout, chain);
     }
 
     /// A retry may have a new time or key in its body, but so may the next item of a list.
@@ -201,7 +222,9 @@ class call_reviewer {
             const logged_call& first = log_.calls[each.first];
             const bool has_met_fault =
                 first.fault || (first.has_failed && first.protocol == request_protocol::http);
-            if (!has_met_fault || log_.calls[each.request].handled) continue;
+            const logged_call& request = log_.calls[each.request];
+            const bool is_left_waiting = request.is_abandoned && hangs(log_.calls[each.last]);
+            if (!has_met_fault || (request.handled && !is_left_waiting)) continue;
             const attempt_chain*& latest =
                 disturbed.try_emplace(each.request, first.begin.time, &each).first->second.second;
             if (each.last > latest->last) latest = &each;
@@ -215,14 +238,14 @@ class call_reviewer {
         const logged_call& last = log_.calls[chain.last];
         if (times_.now - first_fault < times_.bound) {
             awaited_.insert(chain.request);
+            review_.is_hung = review_.is_hung || hangs(last);
             return;
         }
-        const bool hangs = last.fault == proxy_fault::hang && !last.end;
         const bool goes_on = chain.attempts >= slow_attempts_min && last.has_failed &&
                              times_.now - last.begin.time < times_.bound / 2;
-        add_finding(hangs     ? call_mistake::no_timeout
-                    : goes_on ? call_mistake::endless_retries
-                              : call_mistake::never_answered,
+        add_finding(hangs(last) ? call_mistake::no_timeout
+                    : goes_on   ? call_mistake::endless_retries
+                                : call_mistake::never_answered,
                     chain);
         judged_.insert(chain.request);
     }
@@ -245,10 +268,10 @@ class call_reviewer {
 
 }  // namespace
 
-call_review review_calls(const call_log& log, const review_times& times) {
+call_review review_calls(const call_log& log, const review_times& times, poller_rule pollers) {
     const auto is_disturbed = [](const logged_call& it) { return it.has_failed || it.fault; };
     if (std::ranges::none_of(log.calls, is_disturbed)) return {};
-    return call_reviewer(log, times).run();
+    return call_reviewer(log, times).run(pollers);
 }
 
 }  // namespace partita::detail

@@ -14,6 +14,7 @@ namespace partita::detail {
 
 enum class call_mistake : std::uint8_t {
     no_timeout,       ///< the request waits for a call that hangs
+    client_timeout,   ///< that call has ended only when the client of the request left
     never_answered,   ///< it has no answer, although its call has failed long ago
     tight_loop,       ///< many attempts without a pause
     quick_retry,      ///< a few
@@ -35,6 +36,9 @@ struct call_review {
     std::vector<call_finding> findings{};  ///< each mistake once for a request and a call's name
     /// Whether a request has met a fault and is still open, so that time will tell more.
     bool is_waiting = false;
+    bool is_hung = false;  ///< such a request waits for a call that hangs
+    /// The first call within a request that has met a fault, but was taken for a poller's.
+    std::optional<std::size_t> polled_call{};
 };
 
 struct review_times {
@@ -43,6 +47,9 @@ struct review_times {
     duration bound{0};  ///< a request that is open for this long never ends
 };
 
-[[nodiscard]] call_review review_calls(const call_log&, const review_times&);
+enum class poller_rule : std::uint8_t { exempt, judged };
+
+[[nodiscard]] call_review review_calls(const call_log&, const review_times&,
+                                       poller_rule = poller_rule::exempt);
 
 }  // namespace partita::detail

@@ -5,6 +5,7 @@
 
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
+#include <partita/text/quote.hpp>
 
 #include "call_review.hpp"
 #include "disk_errors.hpp"
@@ -17,6 +18,9 @@ namespace partita::detail {
 namespace {
 
 using namespace std::chrono_literals;
+
+/// Tests that get no data for this long are stuck.
+constexpr duration silence_max = 2min;
 
 /// What a mistake means for the trial.
 struct call_verdict {
@@ -46,6 +50,12 @@ call_verdict verdict_on(const call_finding& finding, const call_log& log,
         return {call_check::no_timeout, "request never ends",
                 unanswered + ", because its call " + own_call + " has no timeout",
                 listed_if(!is_http, excuse::untimed_query)};
+    }
+    if (finding.mistake == client_timeout) {
+        return {call_check::no_timeout, "request never ends",
+                caller + " waited for its call " + own_call + " until the client of " + request +
+                    " gave up",
+                excuse::client_timeout};
     }
     if (finding.mistake == never_answered) {
         return {call_check::no_timeout, "request never ends",
@@ -87,7 +97,9 @@ class first_run {
             if (trial_.is_disturbed() && !judge_calls()) return false;
             end_faults_if_due();
             if (running_.empty() && !is_waiting_) return judge_tests();
-            if (!is_waiting_ && is_overdue()) request<stop_tests>(trial_, running_);
+            // Only a client that leaves shows whether a service then cancels its call.
+            if (is_hung_ ? is_silent() : !is_waiting_ && is_overdue())
+                request<stop_tests>(trial_, running_);
             wait_in_pieces(trial_, pause);
         }
     }
@@ -123,15 +135,22 @@ class first_run {
         if (supervisor_.has_impaired(impaired_time_max)) supervisor_.restart_impaired();
     }
 
-    /// A test without a timeout of its own may wait for a reply that a fault has lost.
-    [[nodiscard]] bool is_overdue() const {
-        constexpr duration silence_max = 2min;
-        time_point last_sign = calm_since_;
+    [[nodiscard]] time_point last_data_or(time_point earliest) const {
         for (const node_id each : running_) {
             if (const auto data = shared_.last_data.find(each); data != shared_.last_data.end())
-                last_sign = std::max(last_sign, data->second);
+                earliest = std::max(earliest, data->second);
         }
-        const bool is_stuck = trial_.is_disturbed() && control_.now() - last_sign > silence_max;
+        return earliest;
+    }
+
+    [[nodiscard]] bool is_silent() const {
+        return control_.now() - last_data_or(hung_since_) > std::min(silence_max, bound_ / 2);
+    }
+
+    /// A test without a timeout of its own may wait for a reply that a fault has lost.
+    [[nodiscard]] bool is_overdue() const {
+        const bool is_stuck =
+            trial_.is_disturbed() && control_.now() - last_data_or(calm_since_) > silence_max;
         return !has_faults_ && (is_stuck || control_.now() - calm_since_ > bound_);
     }
 
@@ -149,10 +168,16 @@ class first_run {
             shared_.calls ? first_call_position() : std::nullopt;
         if (!first || !control_.has_property(calls_property)) return true;
         const call_log& log = *shared_.calls;
-        const call_review review = review_calls(log, {*first, control_.now(), bound_});
+        const review_times times{*first, control_.now(), bound_};
+        call_review review = review_calls(log, times);
+        if (review.polled_call &&
+            !shared_.excuses.grant(excuse::poller,
+                                   call_text(cluster_, log.calls[*review.polled_call])))
+            review = review_calls(log, times, poller_rule::judged);
         // New requests may keep meeting a fault that lasts.
         const time_point deadline = later(later(std::max(faults_end_, start_), bound_), 1min);
         is_waiting_ = review.is_waiting && control_.now() < deadline;
+        if (!std::exchange(is_hung_, is_waiting_ && review.is_hung)) hung_since_ = control_.now();
         for (const call_finding& each : review.findings) {
             const logged_call call = log.calls[each.call];
             const call_verdict verdict = verdict_on(each, log, cluster_, bound_);
@@ -161,11 +186,14 @@ class first_run {
                                                      ? excuse::allowed_call
                                                      : verdict.listed_as;
             if (reason && shared_.excuses.grant(*reason, subject)) continue;
+            // All calls to one service usually share a client, and so its timeout.
+            const std::string link =
+                cluster_.name_of(call.caller) + " to " + cluster_.name_of(call.callee);
             note_test_failure(
                 trial_, cluster_,
                 call_violation{verdict.kind,
                                verdict.explanation + allow_hint(cluster_, verdict.check, call)},
-                subject);
+                verdict.check == call_check::no_timeout ? link : subject);
             return false;
         }
         return true;
@@ -183,6 +211,9 @@ class first_run {
                 return give_up({"test fails during a fault", each.description});
         }
         if (trial_.is_disturbed() || (shared_.calls && first_call_position())) return true;
+        const std::string& only = shared_.parameters->value(only_test_parameter);
+        if (only != "none" && shared_.test_starts.empty())
+            return give_up({"tests reach no service", "there is no test " + shown(only), false});
         return give_up({"tests reach no service",
                         "the tests have passed, but have sent nothing to any service over TCP",
                         false});
@@ -207,6 +238,8 @@ class first_run {
     note_cursor notes_{trial_};
     disk_supervisor supervisor_{trial_, cluster_};
     bool is_waiting_ = false;  // see call_review
+    bool is_hung_ = false;     // the same
+    time_point hung_since_{};
     bool has_failed_exit_ = false;
 };
 

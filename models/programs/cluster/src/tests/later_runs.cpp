@@ -234,10 +234,22 @@ class later_runs {
                blame(failure, cause, "");
     }
 
+    [[nodiscard]] std::optional<logged_call> allowed_cause(
+        const std::optional<logged_call>& cause) const {
+        if (cause && is_allowed(cluster_, call_check::recovery, *cause)) return cause;
+        if (!shared_.calls || (cause && cause->fault)) return std::nullopt;
+        // Services may fail to connect while they start.
+        const auto first = std::ranges::find_if(
+            calls(), [this](const logged_call& it) { return is_tester(it.caller); });
+        if (first == calls().end()) return std::nullopt;
+        return allowed_but_lost(cluster_, call_check::recovery, *shared_.calls, std::nullopt,
+                                first->begin.time);
+    }
+
     bool blame(const rerun_failure& failure, const std::optional<logged_call>& cause,
                const std::string& remedy) {
-        if (cause && is_allowed(cluster_, call_check::recovery, *cause) &&
-            shared_.excuses.grant(excuse::allowed_call, call_text(cluster_, *cause)))
+        const std::optional<logged_call> allowed = allowed_cause(cause);
+        if (allowed && shared_.excuses.grant(excuse::allowed_call, call_text(cluster_, *allowed)))
             return true;
         return give_up({std::string(failed_rerun_kind),
                         failure.tests.front() +

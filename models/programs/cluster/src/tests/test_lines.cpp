@@ -1,8 +1,12 @@
 #include "test_lines.hpp"
 
+#include <fnmatch.h>
+
 #include <algorithm>
+#include <iterator>
 #include <span>
 
+#include <models/test_runners/following.hpp>
 #include <partita/text/encoding.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
@@ -24,6 +28,16 @@ std::vector<node_id> machines_named(const cluster_layout& cluster, const std::st
         if (each.address.name == name || is_replica) nodes.push_back(each.address.node);
     }
     return nodes;
+}
+
+result<void> add_runner(cluster_host& host, const std::string& search_path) {
+    host.program.search_path = search_path;
+    return engine::follow_suite(host.program).map([&](std::optional<engine::followed_suite> it) {
+        if (!it) return;
+        if (host.program.container)
+            std::ranges::copy(it->plugins, std::back_inserter(host.program.container->mounts));
+        host.suite = std::make_shared<const engine::followed_suite>(std::move(*it));
+    });
 }
 
 }  // namespace
@@ -85,13 +99,38 @@ result<void> finish_tests(layout_builder& builder) {
                         builder.path() + ": " + each.address.name +
                             " runs tests: expected `setup:` without its name, or a `task`");
         }
+        if (!each.runs_tests) continue;
+        if (const result<void> status = add_runner(each, cluster.search_path); !status) {
+            return fail(error_code::bad_input,
+                        builder.path() + ": " + each.address.name + ": " + status.error().message);
+        }
     }
     return {};
 }
 
+bool can_select_tests(const cluster_layout& cluster) {
+    const std::vector<node_id> testers = cluster.test_nodes();
+    return testers.size() == 1 && cluster.host_of(testers.front()).suite != nullptr;
+}
+
+std::optional<logged_call> allowed_but_lost(const cluster_layout& cluster, call_check check,
+                                            const call_log& log, std::optional<node_id> caller,
+                                            time_point since) {
+    for (const allowed_call& each : cluster.allowed_calls) {
+        const auto link = log.broken_links.find({each.caller, each.callee});
+        if (each.check == check && each.caller == caller.value_or(each.caller) &&
+            link != log.broken_links.end() && link->second >= since)
+            return logged_call{.caller = each.caller, .callee = each.callee, .name = each.name};
+    }
+    return std::nullopt;
+}
+
 bool is_allowed(const cluster_layout& cluster, call_check check, const logged_call& call) {
-    return std::ranges::count(cluster.allowed_calls,
-                              allowed_call{check, call.caller, call.callee, call.name}) != 0;
+    return std::ranges::any_of(cluster.allowed_calls, [&](const allowed_call& it) {
+        return it.check == check && it.caller == call.caller && it.callee == call.callee &&
+               (it.name == call.name ||
+                ::fnmatch(it.name.c_str(), call.name.c_str(), FNM_NOESCAPE) == 0);
+    });
 }
 
 std::string call_text(const cluster_layout& cluster, const logged_call& call) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include <partita/processes/call_log.hpp>
@@ -17,7 +18,16 @@ class layout_builder;
 /// Call when all machines have their settings, and before finish_lifecycles().
 [[nodiscard]] result<void> finish_tests(layout_builder&);
 
+/// Whether only_test_parameter can have an effect: one machine has tests, and a known runner.
+[[nodiscard]] bool can_select_tests(const cluster_layout&);
+
 [[nodiscard]] bool is_allowed(const cluster_layout&, call_check, const logged_call&);
+/// A call that never arrives has no name, so any line `allow` for its two machines covers it.
+/// Returns the call of such a line, if their connection has failed since that time.
+[[nodiscard]] std::optional<logged_call> allowed_but_lost(const cluster_layout&, call_check,
+                                                          const call_log&,
+                                                          std::optional<node_id> caller,
+                                                          time_point since);
 /// `` `POST /charges` from orders to payments ``.
 [[nodiscard]] std::string call_text(const cluster_layout&, const logged_call&);
 /// The end of an explanation, with the line that switches the check off for this call.

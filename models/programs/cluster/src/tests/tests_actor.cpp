@@ -5,12 +5,16 @@
 #include <set>
 #include <utility>
 
+#include <models/test_runners/following.hpp>
+#include <models/test_runners/plugin.hpp>
 #include <partita/runtime/context_access.hpp>
 #include <partita/runtime/machine_port.hpp>
 #include <partita/runtime/node.hpp>
 
 #include "job_reports.hpp"
 #include "operations/operated_actor.hpp"
+#include "test_lines.hpp"
+#include "test_tracker.hpp"
 
 namespace partita::detail {
 namespace {
@@ -66,6 +70,7 @@ class tests_actor final : public operated_actor {
     void start(context& self) override {
         boot_once(self);
         last_output_.clear();
+        tracker_.begin_run(self.now());
         self.note(program_start{name()});
         start_program(self);
     }
@@ -73,38 +78,54 @@ class tests_actor final : public operated_actor {
     void on_new_machine(context&) override {}
 
     void on_line(context& self, output_stream stream, std::string_view line) override {
-        keep_last_output(last_output_, stream, line);
+        const auto& suite = options_.host.suite;
+        if (auto report = suite ? suite->read_report(line) : std::nullopt) {
+            tracker_.add(std::move(*report), self.now());
+        } else if (!suite || line != engine::suites::plugin_body) {
+            keep_last_output(last_output_, stream, line);
+        }
         if (options_.logs) self.note(program_output{std::string(line)});
     }
 
     void on_end(context& self, const program_end& end) override {
         const program_end whole = with_last_output(end, last_output_);
-        std::set<std::string> failed;
-        for (const reported_error& each : end.failure.errors) {
-            if (!each.test.empty() && end.status != 0) failed.insert(each.test);
-        }
-        // Without all names, a new failure could hide behind the known ones.
-        if (end.status != 0 && (failed.empty() || end.failure.omitted_digest != 0))
-            failed = {name()};
-        self.note(test_run_end{{failed.begin(), failed.end()}, name() + " " + whole.description});
+        test_tracker::run_result run = tracker_.end_run(end.status == 0);
+        if (end.status != 0 && run.failed_tests.empty()) run.failed_tests = tests_in_output(end);
+        self.note(
+            test_run_end{std::move(run.failed_tests),
+                         name() + " " + (run.reason.empty() ? whole.description : run.reason)});
         if (end.status != 0) attach_failure(self, whole, name(), name());
         end_run(self);
     }
 
+    /// For a runner that has no reports, or that a script starts.
+    [[nodiscard]] std::vector<std::string> tests_in_output(const program_end& end) const {
+        std::set<std::string> failed;
+        for (const reported_error& each : end.failure.errors) {
+            if (!each.test.empty()) failed.insert(each.test);
+        }
+        // Without all names, a new failure could hide behind the known ones.
+        if (failed.empty() || end.failure.omitted_digest != 0) return {name()};
+        return {failed.begin(), failed.end()};
+    }
+
     void on_killed(context& self, const program_end&) override {
+        (void)tracker_.end_run(false);
         self.note(test_run_end{{name()}, name() + " did not end"});
         end_run(self);
     }
 
     /// For the rest of a trial, the first run is a client that always succeeds.
     void end_run(context& self) {
-        if (!std::exchange(has_run_, true))
-            self.note(program_exit{false, name() + " has ended its tests"});
+        if (std::exchange(has_run_, true)) return;
+        if (can_select_tests(*options_.cluster)) resources_.test_starts = tracker_.starts();
+        self.note(program_exit{false, name() + " has ended its tests"});
     }
 
     cluster_actor_options options_;
     supervised_resources& resources_;
     std::deque<std::string> last_output_;
+    test_tracker tracker_;
     bool is_booted_ = false;
     bool has_run_ = false;
 };
@@ -112,7 +133,15 @@ class tests_actor final : public operated_actor {
 }  // namespace
 
 std::unique_ptr<behaviour> make_tests_actor(const node& host, cluster_actor_options options) {
-    return std::make_unique<tests_actor>(std::move(options), resources_of(host));
+    supervised_resources& resources = resources_of(host);
+    if (const auto& suite = options.host.suite) {
+        const std::string& test = resources.parameters->value(only_test_parameter);
+        engine::test_launch launch =
+            suite->launch_of(test == "none" ? word_list{} : word_list{test});
+        options.host.program.command = std::move(launch.command);
+        options.host.program.selection = std::move(launch.selection);
+    }
+    return std::make_unique<tests_actor>(std::move(options), resources);
 }
 
 }  // namespace partita::detail

@@ -30,6 +30,8 @@ inline constexpr std::string_view late_seed_parameter = "late-seed";
 
 /// The tests that fail in their second run even without a fault. A trial without faults sets it.
 inline constexpr std::string_view single_use_parameter = "single-use";
+/// The name of the one existing test that a trial runs, or `none` for all of them.
+inline constexpr std::string_view only_test_parameter = "only-test";
 
 /// Whether a step or a deviation makes a disk full or lets it fail.
 [[nodiscard]] bool injects_disk_errors(const schedule&);

@@ -88,7 +88,8 @@ PARTITA_MESSAGE(place_visits, node, place, kind, group, is_own_code, thread, fir
 PARTITA_MESSAGE(output_mark, node, wording, time)
 PARTITA_MESSAGE(site_traffic, request, connection, protocol, begins_request, begins_reply)
 PARTITA_MESSAGE(children_mark, node, has_children, time)
-PARTITA_MESSAGE(trial_timeline, site_times, lines, traffic, request_names, children)
+PARTITA_MESSAGE(test_mark, name, time)
+PARTITA_MESSAGE(trial_timeline, site_times, lines, traffic, request_names, children, tests)
 PARTITA_MESSAGE(entered_code, file, addresses)
 PARTITA_MESSAGE(trial_tally, behaviours, effects, commands, slowest, time, clients, events, kinds,
                 crashed_after, waited_for, operations, places, timeline, initiator, acting_kinds,

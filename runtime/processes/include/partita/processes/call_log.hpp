@@ -1,8 +1,10 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <partita/runtime/call_port.hpp>
@@ -34,6 +36,9 @@ struct logged_call {
     /// The program has replied without an error, even if a fault has kept that from the caller.
     bool is_accepted = false;
     bool has_failed = false;  ///< for the caller: no reply, or 429 or a status from 500 on
+    /// The caller has left before the reply. A server may then close, although its code goes on.
+    bool is_abandoned = false;
+    bool is_stream = false;  ///< the caller has sent further messages in this call of gRPC
 };
 
 struct logged_change {
@@ -45,6 +50,8 @@ struct logged_change {
 struct call_log {
     std::vector<logged_call> calls{};      ///< by their beginning
     std::vector<logged_change> changes{};  ///< of the disks, by position
+    /// By caller and callee: when the caller last failed to connect, or lost a connection.
+    std::map<std::pair<node_id, node_id>, time_point> broken_links{};
     std::uint64_t last_position = 0;
 
     [[nodiscard]] log_moment next(time_point now) { return {++last_position, now}; }
