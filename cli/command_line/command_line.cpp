@@ -70,6 +70,17 @@ void adapt_help(CLI::App& root, const std::string& program, const application& o
     }
 }
 
+/// Most users of the program `partita` test their own programs, and write no actors.
+void adapt_help_to_programs(CLI::App& root, const std::string& program) {
+    CLI::App* const explore = root.get_subcommand("explore");
+    explore->description("Search for a failure of a program or a system, with random faults");
+    explore->footer("\nExample: " + program + " explore -- ./my_test\nExample: " + program +
+                    " explore compose.yaml --budget 10m\nExample: " + program +
+                    " explore db.cluster --kinds kill,partition --seed 1");
+    explore->get_option("APP")->description(
+        "A Compose file, a cluster file, or an application of actors (see list)");
+}
+
 void declare_all(CLI::App& root, session& invocation, const optional_parts& parts) {
     root.footer("\nExample: " + invocation.program +
                 (parts.list_suite != nullptr ? " test -- go test ./..."
@@ -86,6 +97,8 @@ void declare_all(CLI::App& root, session& invocation, const optional_parts& part
         find_application(invocation, "lampson-2pc") && find_application(invocation, "kv");
     if (!is_stock && !invocation.applications.empty())
         adapt_help(root, invocation.program, invocation.applications.front());
+    else if (parts.list_suite != nullptr)
+        adapt_help_to_programs(root, invocation.program);
 }
 
 /// The sub-command being parsed: `partita corpus list`.
@@ -165,12 +178,23 @@ std::string wrapped_example(std::string line) {
     return text + line + "\n";
 }
 
+/// CLI11 does not know the words after `--`, because they are taken away before it parses.
+std::string usage_of(const CLI::App& root, const std::string& line) {
+    const std::vector<CLI::App*> selected = root.get_subcommands();
+    const std::string name = selected.empty() ? "" : selected.front()->get_name();
+    if (name == "test" || name == "crash-test") return line + " -- COMMAND...";
+    if (name != "explore" || !tests_programs(root)) return line;
+    return line + "\n       " + root.get_name() + " explore [OPTIONS] -- PROGRAM [ARGUMENT...]";
+}
+
 /// Returns the help of the selected sub-command in 80 columns. CLI11 does not wrap lines.
 std::string help_text(const CLI::App& root) {
     const std::size_t description_column = root.get_formatter()->get_column_width();
     std::istringstream lines(root.help());
     std::string text;
     for (std::string line; std::getline(lines, line);) {
+        if (line.starts_with("Usage: ")) line = usage_of(root, line);
+        if (line.empty() && text.ends_with("\n\n")) continue;
         text += line.starts_with("Example: ")
                     ? wrapped_example(line)
                     : wrapped(line, line.starts_with(' ') ? description_column : 0);

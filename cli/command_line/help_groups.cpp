@@ -57,6 +57,7 @@ constexpr std::array option_groups{
 /// A program with its own actors has no `test`, and needs these too.
 constexpr const char* everyday_commands = "new doctor explore test crash-test why replay regress";
 constexpr const char* everyday_commands_of_actors = "list run exhaust";
+constexpr const char* options_of_actors = "--nodes --omissions --with";
 constexpr const char* everyday_options =
     "--help --trials --omissions --exhaust --stop-at-first --at --neighbours "
     "--budget --seed --kinds --keep-going --once --list --run --setup --check --with --set "
@@ -78,6 +79,11 @@ void assign(auto& entry, std::span<const help_group> groups) {
 
 }  // namespace
 
+bool tests_programs(const CLI::App& root) {
+    return std::ranges::any_of(root.get_subcommands({}),
+                               [](const CLI::App* it) { return it->get_name() == "test"; });
+}
+
 void group_help(CLI::App& root) {
     constexpr std::size_t ungrouped_options_max = 16;
     for (CLI::App* command : root.get_subcommands({})) {
@@ -91,8 +97,7 @@ void group_help(CLI::App& root) {
 void shorten_help(CLI::App& root) {
     constexpr std::size_t short_options_max = 8;
     const std::vector<CLI::App*> commands = root.get_subcommands({});
-    const bool has_only_actors =
-        std::ranges::none_of(commands, [](const CLI::App* it) { return it->get_name() == "test"; });
+    const bool has_only_actors = !tests_programs(root);
     root.footer(root.get_footer() + "\n--help lists all commands.");
     for (CLI::App* command : commands) {
         const std::string& name = command->get_name();
@@ -102,7 +107,10 @@ void shorten_help(CLI::App& root) {
         const std::vector<CLI::Option*> options = command->get_options();
         if (options.size() <= short_options_max) continue;
         for (CLI::Option* each : options) {
-            if (each->nonpositional() && !is_listed(everyday_options, each->get_name()))
+            const bool is_for_others = name == "explore" && !has_only_actors &&
+                                       is_listed(options_of_actors, each->get_name());
+            if (each->nonpositional() &&
+                (is_for_others || !is_listed(everyday_options, each->get_name())))
                 each->group("");
         }
         command->footer(command->get_footer() + "\n--help lists all options.");

@@ -78,7 +78,7 @@ schedule on_next_nodes(const application& app, const schedule& input) {
     name_map names;
     for (std::size_t index = 0; index < nodes.size(); ++index)
         names.emplace(nodes[index].name(), nodes[(index + 1) % nodes.size()].name());
-    schedule moved = with_host_names(names, input);
+    schedule moved = with_renamed_nodes(names, input);
     for (step& each : moved.steps) {
         auto* const request = std::get_if<command>(&each);
         if (request != nullptr && names.contains(request->node))

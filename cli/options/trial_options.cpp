@@ -1,10 +1,13 @@
 #include <cli/options/trial_options.hpp>
 
 #include <algorithm>
+#include <filesystem>
+#include <fstream>
 
 #include <partita/runtime/computer.hpp>
 #include <partita/runtime/progress.hpp>
 #include <partita/schedules/codec.hpp>
+#include <partita/text/legible.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/host_names.hpp>
 
@@ -143,6 +146,14 @@ std::vector<std::string> words_for(const trial_options& options,
     return words;
 }
 
+/// By its content, because a schedule may have any permissions.
+bool is_executable(const std::string& file) {
+    if (!std::filesystem::is_regular_file(file)) return false;  // a pipe can be read only once
+    std::string start(4, '\0');
+    std::ifstream(file, std::ios::binary).read(start.data(), std::ssize(start));
+    return start == "\177ELF" || start.starts_with("#!/");
+}
+
 }  // namespace
 
 bool is_unaltered(const trial_options& options) {
@@ -183,6 +194,10 @@ subject subject_of(const session& invocation, const trial_options& options) {
     const bool is_application =
         described != nullptr || find_application(invocation, options.target);
     const bool names_file = !is_application && is_file(options.target);
+    if (names_file && is_executable(options.target) && find_application(invocation, "program")) {
+        throw failure(options.target + " is a program; write -- before it, after all options: -- " +
+                      legible_command({options.target}));
+    }
     if (names_file && options.files) file = options.target;
     std::optional<stored_schedule> read;
     if (file) read = read_schedule(*file);

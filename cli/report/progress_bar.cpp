@@ -118,12 +118,13 @@ static std::string progress_line(const progress_report& status, std::size_t colu
 }
 
 // A short search needs no progress line, but a JSON consumer needs to see that it started.
-progress_bar::progress_bar(std::string_view form)
+progress_bar::progress_bar(std::string_view form, clock::duration patience)
     : as_json_(form == progress_json_form),
       as_line_(form == progress_line_form),
       is_enabled_(as_json_ || (form != progress_no_form && errors_on_terminal())),
       begin_(clock::now()),
-      due_(as_json_ ? begin_ : begin_ + refresh) {}
+      due_(as_json_ ? begin_ : begin_ + refresh),
+      announcement_due_(begin_ + patience) {}
 
 progress_bar::~progress_bar() {
     if (drawn_) std::cerr << "\r\x1b[K" << std::flush;
@@ -149,14 +150,21 @@ void progress_bar::show(const progress& status) {
 void progress_bar::show_shrink(std::uint64_t trials) {
     last_.shrink_trials = trials;
     last_.failing = std::max<std::uint64_t>(last_.failing, 1);
+    announce_if_due();
     log(shrink_text(last_));
     draw(last_);
 }
 
 void progress_bar::announce(const std::string& text) {
     if (!as_line_) return;
+    announcement_ = text;
+    announce_if_due();
+}
+
+void progress_bar::announce_if_due() {
+    if (announcement_.empty() || clock::now() < announcement_due_) return;
     if (std::exchange(drawn_, false)) std::cerr << "\r\x1b[K" << std::flush;
-    complain(text);
+    complain(std::exchange(announcement_, {}));
 }
 
 void progress_bar::draw(const progress& status) {

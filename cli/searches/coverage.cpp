@@ -348,10 +348,16 @@ std::string reached_text(const coverage_report& report) {
 }  // namespace
 
 std::string format_coverage_summary(const coverage_report& report) {
-    std::vector<std::string> kinds;
-    if (!report.idle_kinds.empty()) kinds.push_back("on, but idle: " + joined(report.idle_kinds));
-    if (!report.kinds_off.empty()) kinds.push_back("off (--kinds): " + joined(report.kinds_off));
-    std::vector<std::string> untried{joined(kinds, "; ")};
+    // A long list is of kinds that hardly apply, such as partitions for one program.
+    constexpr std::size_t named_kinds_max = 8;
+    std::vector<std::string> untried;
+    if (!report.idle_kinds.empty())
+        untried.push_back("faults that did not occur: " + joined(report.idle_kinds));
+    if (report.kinds_off.size() > named_kinds_max) {
+        untried.emplace_back("other kinds of faults, which --kinds switches on");
+    } else if (!report.kinds_off.empty()) {
+        untried.push_back("faults that are off (--kinds): " + joined(report.kinds_off));
+    }
     std::ranges::copy(report.shortfalls, std::back_inserter(untried));
     untried.emplace_back("all that is beyond the bounds, which --verbose prints");
     return fields("commands", {joined(command_lines(report), "; ")}) +

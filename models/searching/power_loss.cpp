@@ -12,12 +12,11 @@ namespace {
 
 const char* sentence_of(power_loss_role role) {
     switch (role) {
-        case power_loss_role::no_crash:
-            return "needs no power loss: the schedule has no crash";
         case power_loss_role::kill_suffices:
             return "needs no power loss: it also fails with kill in place of crash";
         case power_loss_role::needed:
             return "needs a power loss: the trial holds with kills in its place and at other times";
+        case power_loss_role::no_crash:
         case power_loss_role::unknown:
             break;
     }
@@ -47,7 +46,7 @@ flattened<power_loss_report> power_loss_of(const application& app, const schedul
 
 std::string format_power_loss(const flattened<power_loss_report>& report,
                               const std::string& subject) {
-    if (!report.group) return "";
+    if (!report.group || report.group->role == power_loss_role::no_crash) return "";
     if (report.group->role == power_loss_role::unknown && report.group->fails_without_loss)
         return wrapped(
             subject +

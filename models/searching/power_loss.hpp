@@ -26,7 +26,7 @@ PARTITA_PARTIAL_MESSAGE(power_loss_report, needs_power_loss, kills)
 [[nodiscard]] flattened<power_loss_report> power_loss_of(const application&, const schedule&,
                                                          verdict result, runner&);
 /// Returns a line that begins with `subject`, and one with the kills if they are enough. Returns
-/// nothing for an empty report.
+/// nothing for an empty report, or if the schedule has no power loss.
 [[nodiscard]] std::string format_power_loss(const flattened<power_loss_report>&,
                                             const std::string& subject = "");
 

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <numeric>
+#include <utility>
 
 #include <partita/runtime/node_events.hpp>
 #include <partita/schedules/codec.hpp>
@@ -20,6 +21,8 @@
 
 namespace partita::engine {
 namespace {
+
+constexpr std::string_view all_faults_end = "fault resolve_all";
 
 /// The event that decided the verdict.
 std::uint64_t decisive_event(const outcome& outcome) {
@@ -121,15 +124,22 @@ std::string format_ms(duration time) {
     return std::to_string(time.count() / 1'000'000) + "." + fraction + " ms";
 }
 
-std::string format_history(const application& app, const outcome& result) {
+std::string format_history(const application& app, const outcome& result, stall_account stalls) {
     std::string text;
+    bool has_open_fault = false;
     auto next = result.history.begin();
     for (const traced_event& each : result.trace.events()) {
         if (app.told.empty()) break;  // print only the commands
         if (each.kind == event_kind::invoke && next != result.history.end())
             text += format_operation(app, *next++);
         std::string line;
-        if (each.kind == event_kind::fault) line = fault_text(app, result.trace.text(each));
+        if (each.kind == event_kind::fault) {
+            const std::string_view words = result.trace.text(each);
+            const bool is_end = words == all_faults_end;
+            if (stalls == stall_account::only_notes && words.starts_with("stall ")) continue;
+            // A trial of programs ends its faults before each of its last phases.
+            if (std::exchange(has_open_fault, !is_end) || !is_end) line = fault_text(app, words);
+        }
         if (each.kind == event_kind::note)
             line = note_text(app.told, result.trace, each, app.host_names);
         if (!line.empty())
@@ -256,7 +266,11 @@ std::string indented(const application& app, const schedule& input) {
 }
 
 std::string fault_text(const application& app, std::string_view text) {
-    return app.host_names.empty() ? std::string(text) : with_names(text, app.host_names);
+    constexpr std::string_view power_cycle = "restart ";
+    if (app.host_names.empty()) return std::string(text);
+    if (text == all_faults_end) return "all faults end";
+    if (!text.starts_with(power_cycle)) return with_names(text, app.host_names);
+    return "crash " + with_names(text.substr(power_cycle.size()), app.host_names) + " and restart";
 }
 
 std::vector<std::string> unmet_deviations(const outcome& result, const schedule& input) {

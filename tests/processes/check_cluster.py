@@ -273,9 +273,11 @@ class Names(ClusterCase):
         named = write("named", text % ("db", "cache-1", "db"))
         numbered = write("numbered", text % ("n1", "n2", "n1"))
         self.assertEqual(self.stored(named), self.stored(numbered))
+        plain = re.sub(r"(?m)^restart (.*)", r"crash \1 and restart", text % ("n1", "n2", "n1"))
+        self.assertEqual(self.stored(write("plain", plain)), self.stored(numbered))
         for command in "replay", "why":
             output = self.partita(command, numbered, code=1)
-            self.assertIn("restart db at write db #1", output)
+            self.assertIn("crash db at write db #1 and restart", output)
             self.assertNotRegex(output, r"\bn[12]\b")
         self.assertRegex(self.partita("trace", numbered, code=1), r"\| db +\| cache-1 ")
 

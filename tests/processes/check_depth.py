@@ -85,10 +85,10 @@ class Jobs(DepthCase):
         for key in "digest", "trials", "schedule", "shrink_trials":
             self.assertEqual([it[key] for it in results], [results[0][key]] * 3)
 
-    def test_a_failure_is_printed_before_it_is_shrunk_to_round_durations(self):
+    def test_a_failure_is_shrunk_to_round_durations(self):
         result = subprocess.run([PARTITA, "explore", self.chain("Pd"), "--seed=1"], text=True,
                                 stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        self.assertRegex(result.stdout, r"(?s)a trial violates .*shrinking it.*verdict: violated")
+        self.assertRegex(result.stdout, "verdict: violated")
         self.assertNotRegex(result.stdout.partition("verdict:")[2], r"\d(ns|us)\b")
 
 

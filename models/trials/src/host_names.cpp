@@ -26,6 +26,37 @@ void rename_in_event(const name_map& names, std::vector<std::string>& words) {
     }
 }
 
+void rename_in_deviation(const name_map& names, deviation& line) {
+    if (names.empty()) return;
+    std::vector<std::string> site = words_in(line.site.text());
+    rename_in_event(names, site);
+    line.site = site_label(joined(site, " "));
+    rename_in_event(names, line.arguments);
+}
+
+name_map inverse_of(const name_map& names) {
+    name_map inverse;
+    for (const auto& [from, to] : names) inverse[to] = from;
+    return inverse;
+}
+
+/// The messages that carry a generated operation to its adapter, and its result back.
+name_map shown_messages() { return {{"op_request", "operation"}, {"op_reply", "result"}}; }
+
+/// Renames the type in `A -> B TYPE`.
+void rename_message(const name_map& names, deviation& line) {
+    std::vector<std::string> site = words_in(line.site.text());
+    for (std::size_t index = 2; index < site.size(); ++index) {
+        if (site[index - 2] != "->" || !names.contains(site[index])) continue;
+        rename_word(names, site[index]);
+        line.site = site_label(joined(site, " "));
+    }
+}
+
+// To the user of a program, a restart is a clean one, and not a power loss.
+constexpr std::string_view stored_power_cycle = "restart";
+std::vector<std::string> shown_power_cycle() { return {"and", "restart"}; }
+
 }  // namespace
 
 bool can_name_node(std::string_view host) {
@@ -42,32 +73,43 @@ std::string host_name(const name_map& hosts, node_id id) {
     return name;
 }
 
-deviation with_host_names(const name_map& hosts, deviation line) {
-    if (hosts.empty()) return line;
-    std::vector<std::string> site = words_in(line.site.text());
-    rename_in_event(hosts, site);
-    line.site = site_label(joined(site, " "));
-    rename_in_event(hosts, line.arguments);
-    return line;
-}
-
-schedule with_host_names(const name_map& hosts, schedule input) {
-    for (deviation& each : input.deviations) each = with_host_names(hosts, std::move(each));
+schedule with_renamed_nodes(const name_map& names, schedule input) {
+    for (deviation& each : input.deviations) rename_in_deviation(names, each);
     for (step& each : input.steps) {
         auto* const fault = std::get_if<fault_step>(&each);
         if (fault == nullptr) continue;
         // The word after `fault end` is the name of a fault.
         for (std::size_t index = fault->name == "end" ? 1 : 0; index < fault->arguments.size();
              ++index)
-            rename_word(hosts, fault->arguments[index]);
+            rename_word(names, fault->arguments[index]);
     }
     return input;
 }
 
+deviation with_host_names(const name_map& hosts, deviation line) {
+    return with_host_names(hosts, schedule{{}, {}, {std::move(line)}}).deviations.front();
+}
+
+schedule with_host_names(const name_map& hosts, schedule input) {
+    if (hosts.empty()) return input;
+    for (deviation& each : input.deviations) {
+        rename_message(shown_messages(), each);
+        if (each.action != stored_power_cycle || !each.arguments.empty()) continue;
+        each.action = "crash";
+        each.arguments = shown_power_cycle();
+    }
+    return with_renamed_nodes(hosts, std::move(input));
+}
+
 schedule with_node_ids(const name_map& hosts, schedule input) {
-    name_map ids;
-    for (const auto& [id, host] : hosts) ids[host] = id;
-    return with_host_names(ids, std::move(input));
+    if (hosts.empty()) return input;
+    for (deviation& each : input.deviations) {
+        rename_message(inverse_of(shown_messages()), each);
+        if (each.action != "crash" || each.arguments != shown_power_cycle()) continue;
+        each.action = stored_power_cycle;
+        each.arguments.clear();
+    }
+    return with_renamed_nodes(inverse_of(hosts), std::move(input));
 }
 
 }  // namespace partita

@@ -18,9 +18,14 @@ namespace partita {
 [[nodiscard]] std::string host_name(const name_map& hosts, node_id);
 
 /// Replaces only words in the place of a node, not a file or message type of the same name.
+[[nodiscard]] schedule with_renamed_nodes(const name_map&, schedule);
+
+/// The form for users. If there are hosts, it also has plainer words for two things:
+/// `crash ... and restart` for the deviation `restart`, and `operation` and `result` for the
+/// messages of a generated workload.
 [[nodiscard]] deviation with_host_names(const name_map& hosts, deviation);
 [[nodiscard]] schedule with_host_names(const name_map& hosts, schedule);
-/// The inverse. Keeps nodes that are written as `n1`.
+/// The inverse. Keeps what is already written in the stored form, such as `n1`.
 [[nodiscard]] schedule with_node_ids(const name_map& hosts, schedule);
 
 }  // namespace partita
