@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <sstream>
 
 #include <models/explaining/longest_order.hpp>
+#include <models/wording/layout.hpp>
 #include <models/wording/outcome_text.hpp>
 #include <partita/text/legible.hpp>
 #include <why_page.hpp>
@@ -17,11 +19,24 @@ struct pixel {
     std::size_t y = 0;
 };
 
+constexpr std::size_t line_height = 15;
+constexpr std::size_t row_height = 22;
+
+std::vector<std::string> lines_for_picture(const std::string& words) {
+    constexpr std::size_t bytes_max = 300;
+    std::istringstream text(wrapped(clipped(words, bytes_max), 0));
+    std::vector<std::string> lines;
+    for (std::string line; std::getline(text, line);) lines.push_back(line);
+    return lines;
+}
+
 /// Styles are the classes of page/shapes.svg.
 class svg_writer {
    public:
     void line(const std::string& style, pixel from, pixel to) {
-        body_ += "<path class='" + style + "' d='M" + place(from) + "L" + place(to) + "'/>\n";
+        // Some viewers do not draw the square ends of a line without length.
+        const std::string end = from.x == to.x && from.y == to.y ? "h.1" : "L" + place(to);
+        body_ += "<path class='" + style + "' d='M" + place(from) + end + "'/>\n";
     }
     void text(const std::string& style, pixel start, const std::string& words) {
         body_ += "<text class='" + style + "' transform='translate(" + place(start) + ")'>" +
@@ -29,13 +44,20 @@ class svg_writer {
         if (style.find("middle") == style.npos)
             size_.x = std::max(size_.x, start.x + words.size() * 15 / 2);
     }
+    /// Returns the height of its lines.
+    std::size_t paragraph(const std::string& style, pixel start, const std::string& words) {
+        const std::vector<std::string> lines = lines_for_picture(words);
+        for (std::size_t index = 0; index < lines.size(); ++index)
+            text(style, {start.x, start.y + index * line_height}, lines[index]);
+        return lines.size() * line_height;
+    }
     [[nodiscard]] std::string done(const std::string& title) const {
         const std::string width = std::to_string(size_.x + 20);
         const std::string height = std::to_string(size_.y + 20);
         return "<svg xmlns='http://www.w3.org/2000/svg' class='picture' width='" + width +
                "' height='" + height + "' viewBox='0 0 " + width + " " + height + "'>\n<title>" +
-               with_entities(title) + "</title>\n" + joined(why_page_shapes, "") + body_ +
-               "</svg>\n";
+               with_entities(title) + "</title>\n" + joined(why_page_shapes, "") +
+               "<rect class='ground' width='100%' height='100%'/>\n" + body_ + "</svg>\n";
     }
 
    private:
@@ -96,6 +118,141 @@ std::set<std::size_t> drawn_operations(const history_marks& marks, std::size_t c
     return drawn;
 }
 
+/// For actors, these are the events that are not minor.
+std::vector<story_row> drawn_rows(const diagnosis& why) {
+    constexpr std::size_t bytes_max = 64;
+    if (why.story && !why.story->events.empty()) return rows_of(why.run, *why.story);
+    std::vector<story_row> rows;
+    for (const timeline_event& each : why.run.events) {
+        if (!is_drawn(why, each)) continue;
+        rows.push_back({.event = each.number,
+                        .time = each.at,
+                        .column = each.column,
+                        .text = why.story ? in_prose(each, bytes_max) : abridged(each, bytes_max)});
+    }
+    return rows;
+}
+
+/// By event: what a power loss has done to the changes that explain the failure.
+std::map<std::size_t, std::string> fates_of_changes(const disk_story& disks) {
+    std::map<std::size_t, std::string> fates;
+    for (const damage_index index : disks.findings) {
+        const disk_damage& damage = disks[index];
+        if (disks.incidents[index.incident].kind != incident_kind::power_loss ||
+            (damage.kind != damage_kind::lost && damage.kind != damage_kind::torn))
+            continue;
+        fates[disks.log.value().calls[principal_call(disks, damage)].event] =
+            damage.kind == damage_kind::lost ? "The power loss undoes this: it was not synced."
+                                             : "The power loss keeps only a part of this.";
+    }
+    return fates;
+}
+
+/// A vertical line for each node, and a row for each thing that happens.
+class diagram_painter {
+   public:
+    explicit diagram_painter(const diagnosis& why) : why_(why), run_(why.run) {}
+
+    std::string paint() && {
+        std::size_t top = row_height - 2;
+        if (why_.story) {
+            top += svg_.paragraph("named", {margin, top}, why_.headline);
+            top += svg_.paragraph("", {margin, top}, why_.because) + line_height;
+        }
+        place_rows(top + row_height / 2);
+        paint_columns(top);
+        for (std::size_t index = 0; index < rows_.size(); ++index) paint_row(index);
+        svg_.paragraph("named", {margin, y_.back() + row_height},
+                       missing_sync_text(why_.disks, why_.subject.app.host_names));
+        return svg_.done(why_.headline);
+    }
+
+   private:
+    static constexpr std::size_t margin = 10;
+    static std::size_t x(std::size_t column) { return 140 + column * 72; }
+    [[nodiscard]] std::size_t text_left() const { return x(run_.active_columns) - 36; }
+
+    [[nodiscard]] static std::string label_of(const story_row& row) {
+        return row.event == 0 ? row.text : std::to_string(row.event) + " " + row.text;
+    }
+
+    /// An event without a row lies at the row before it, or in a story just above the next event.
+    void place_rows(std::size_t top) {
+        y_ = {top};
+        std::size_t next = top + row_height;
+        for (const story_row& row : rows_) {
+            row_tops_.push_back(next);
+            if (row.event != 0) {
+                y_.resize(row.event, why_.story ? next - row_height / 2 : y_.back());
+                y_.push_back(next);
+            }
+            const std::size_t lines =
+                lines_for_picture(label_of(row)).size() + fates_.count(row.event);
+            next += row_height + (std::max<std::size_t>(lines, 1) - 1) * line_height;
+        }
+        y_.resize(run_.events.size() + 1, y_.back());
+        y_.push_back(next - row_height / 2);
+    }
+
+    void paint_columns(std::size_t top) {
+        for (std::size_t column = 0; column < run_.active_columns; ++column) {
+            const auto& [name, client] = run_.columns[column];
+            svg_.text(client ? "middle soft" : "middle named", {x(column), top},
+                      client ? "client" : name);
+            svg_.line(client ? "client" : "node", {x(column), y_.front()}, {x(column), y_.back()});
+        }
+        for (const timeline_span& each : run_.spans) {
+            const std::size_t left = x(each.column) + (each.kind == "partition" ? 36 : 0);
+            const pixel from{left, y_[each.first]};
+            const pixel to{left, y_[each.last]};
+            if (each.kind != "partition") svg_.line("gap", from, to);
+            svg_.line(std::string(each.kind), from, to);
+        }
+    }
+
+    void paint_row(std::size_t index) {
+        const story_row& row = rows_[index];
+        const std::size_t top = row_tops_[index];
+        const std::size_t above = top - row_height / 2;
+        if (index == 0 || rows_[index - 1].time != row.time)
+            svg_.text("soft", {margin, top}, format_ms(row.time.time_since_epoch()));
+        if (index != 0 && row.time - rows_[index - 1].time >= std::chrono::milliseconds(50))
+            svg_.line("idle", {margin, above}, {text_left(), above});
+        if (row.event == 0) {
+            svg_.paragraph(row.is_printed ? "printed" : "", {text_left(), top}, row.text);
+            return;
+        }
+        const timeline_event& event = run_[row.event];
+        const std::string style = std::string(event.past ? "" : " faint") +
+                                  (event.fault ? " fault" : "") + (event.named ? " named" : "");
+        paint_mark(event, style, top);
+        const std::size_t height = svg_.paragraph(style, {text_left(), top}, label_of(row));
+        if (const auto fate = fates_.find(row.event); fate != fates_.end())
+            svg_.text("fault", {text_left(), top + height}, fate->second);
+    }
+
+    void paint_mark(const timeline_event& event, const std::string& style, std::size_t top) {
+        if (!event.arrow.empty()) {
+            // A story leaves out the sending of a message that arrives.
+            const bool is_level =
+                why_.story && event.origin != 0 && !is_drawn(why_, run_[event.origin]);
+            svg_.line("arrow " + std::string(event.arrow) + style,
+                      {x(event.from), is_level ? top : y_[event.origin]}, {x(event.to), top});
+        } else if (event.kind != event_kind::fault) {
+            svg_.line("dot is-" + std::string(to_text(event.kind)) + style, {x(event.column), top},
+                      {x(event.column), top});
+        }
+    }
+
+    const diagnosis& why_;
+    const timeline& run_;
+    std::vector<story_row> rows_ = drawn_rows(why_);
+    std::map<std::size_t, std::string> fates_ = fates_of_changes(why_.disks);
+    std::vector<std::size_t> row_tops_;
+    std::vector<std::size_t> y_;  // by event; the first and the last are the ends of the columns
+    svg_writer svg_;
+};
+
 }  // namespace
 
 std::string with_entities(std::string_view text, std::string_view prefix) {
@@ -113,51 +270,7 @@ bool is_drawn(const diagnosis& why, const timeline_event& event) {
     return std::ranges::binary_search(why.story->events, event.number);
 }
 
-std::string diagram_svg(const diagnosis& why) {
-    const timeline& run = why.run;
-    const auto x = [](std::size_t column) { return 140 + column * 56; };
-    std::vector<std::size_t> y{30};  // by event
-    for (const timeline_event& each : run.events)
-        y.push_back(y.back() + (is_drawn(why, each) ? 22 : 0));
-    y.push_back(y.back() + 11);
-    svg_writer svg;
-    for (std::size_t column = 0; column < run.active_columns; ++column) {
-        const auto& [name, client] = run.columns[column];
-        svg.text(client ? "middle soft" : "middle named", {x(column), 20},
-                 client ? "client" : name);
-        svg.line(client ? "client" : "node", {x(column), y.front()}, {x(column), y.back()});
-    }
-    for (const timeline_span& each : run.spans) {
-        const std::size_t left = x(each.column) + (each.kind == "partition" ? 28 : 0);
-        if (each.kind != "partition") svg.line("gap", {left, y[each.first]}, {left, y[each.last]});
-        svg.line(std::string(each.kind), {left, y[each.first]}, {left, y[each.last]});
-    }
-    const std::size_t right = x(run.active_columns) - 28;
-    std::optional<time_point> time;
-    for (const timeline_event& each : run.events) {
-        if (!is_drawn(why, each)) continue;
-        const std::size_t top = y[each.number];
-        if (time != each.at) svg.text("soft", {10, top}, format_ms(each.at.time_since_epoch()));
-        if (time && each.at - *time >= std::chrono::milliseconds(50))
-            svg.line("idle", {10, top - 11}, {right, top - 11});
-        time = each.at;
-        const std::string style = std::string(each.past ? "" : " faint") +
-                                  (each.fault ? " fault" : "") + (each.named ? " named" : "");
-        if (!each.arrow.empty()) {
-            // A story leaves out the sending of a message that arrives.
-            const bool is_level = why.story && each.origin != 0 && !is_drawn(why, run[each.origin]);
-            svg.line("arrow " + std::string(each.arrow) + style,
-                     {x(each.from), is_level ? top : y[each.origin]}, {x(each.to), top});
-        } else if (each.kind != event_kind::fault) {
-            svg.line("dot is-" + std::string(to_text(each.kind)) + style, {x(each.column), top},
-                     {x(each.column), top});
-        }
-        svg.text(style, {right, top},
-                 std::to_string(each.number) + " " +
-                     (why.story ? in_prose(each, 64) : abridged(each, 64)));
-    }
-    return svg.done(why.headline);
-}
+std::string diagram_svg(const diagnosis& why) { return diagram_painter(why).paint(); }
 
 std::string history_svg(const diagnosis& why) {
     const client_history& operations = why.run.operations;

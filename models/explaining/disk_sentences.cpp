@@ -28,9 +28,10 @@ void describe_disk_events(timeline& run, const trace& log, const disk_story& sto
         if (!is_fault) {
             if (const std::string details = events.details_of(each); !details.empty())
                 event.text += " (" + details + ")";
-            if (!is_kept)
-                event.clause = node + " " + action_text(*call) + function_text(*story.log, *call) +
-                               " (" + label + ")";
+            if (!is_kept) {
+                event.clause = node + " " + action_text(*call) + function_text(*story.log, *call);
+                event.site = label;
+            }
         } else if (call->action == file_action::rest) {
             event.clause =
                 "a fault of " + legible(call->path) + " on " + node + " " + fault_text(*call);

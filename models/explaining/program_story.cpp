@@ -405,6 +405,7 @@ program_story tell_story(const timeline& run, const outcome& result, const timel
         if (call.is_site()) continue;
         story.reads.push_back({.events_before = call.event,
                                .at = run[call.event].at,
+                               .column = run[call.event].column,
                                .text = subject_text(call, hosts) + " " + action_text(call) +
                                        function_text(*disks.log, call)});
     }
@@ -443,6 +444,39 @@ void follow_connection(program_story& story, const timeline& run, std::uint32_t 
                     " (! fault, > matches the violation)";
 }
 
+std::vector<story_row> rows_of(const timeline& run, const program_story& story) {
+    std::vector<story_row> rows;
+    auto line = story.lines.begin();
+    auto read = story.reads.begin();
+    const auto add_reads_before = [&](std::size_t number) {
+        for (; read != story.reads.end() && read->events_before < number; ++read)
+            rows.push_back({.time = read->at, .column = read->column, .text = read->text});
+    };
+    const auto add_lines_before = [&](std::size_t number) {
+        for (; line != story.lines.end() && run.lines[*line].events_before < number; ++line) {
+            const timeline_line& each = run.lines[*line];
+            add_reads_before(each.events_before + 1);
+            std::string words(without_timestamp(each.text));
+            if (words.starts_with("\\t")) words.replace(0, 2, "  ");
+            rows.push_back({.is_printed = true,
+                            .time = each.at,
+                            .column = each.column,
+                            .text = run.columns[each.column].name + ": " + words});
+        }
+        add_reads_before(number);
+    };
+    for (const std::size_t number : story.events) {
+        const timeline_event& event = run[number];
+        add_lines_before(number);
+        rows.push_back({.event = number,
+                        .time = event.at,
+                        .column = event.column,
+                        .text = story_sentence(run, event)});
+    }
+    add_lines_before(SIZE_MAX);
+    return rows;
+}
+
 std::string format_story(const timeline& run, const program_story& story, std::size_t columns) {
     constexpr std::size_t rows_max = 3;  // for one event
     constexpr int decimals = 3;
@@ -469,33 +503,19 @@ std::string format_story(const timeline& run, const program_story& story, std::s
             rest.erase(0, rest.find_first_not_of(' ', end));
         }
     };
-    auto line = story.lines.begin();
-    auto read = story.reads.begin();
-    const auto add_reads_before = [&](std::size_t number) {
-        for (; read != story.reads.end() && read->events_before < number; ++read)
-            add("  " + std::string(number_width, ' '), read->at, read->text);
-    };
-    const auto add_lines_before = [&](std::size_t number) {
-        for (; line != story.lines.end() && run.lines[*line].events_before < number; ++line) {
-            const timeline_line& each = run.lines[*line];
-            add_reads_before(each.events_before + 1);
-            std::string words(without_timestamp(each.text));
-            if (words.starts_with("\\t")) words.replace(0, 2, "  ");
-            add("| " + std::string(number_width, ' '), each.at,
-                run.columns[each.column].name + ": " + words);
+    for (const story_row& row : rows_of(run, story)) {
+        if (row.event == 0) {
+            add((row.is_printed ? "| " : "  ") + std::string(number_width, ' '), row.time,
+                row.text);
+            continue;
         }
-        add_reads_before(number);
-    };
-    for (const std::size_t number : story.events) {
-        const timeline_event& event = run[number];
-        add_lines_before(number);
+        const timeline_event& event = run[row.event];
         add((event.named   ? "> "
              : event.fault ? "! "
                            : "  ") +
-                padded(std::to_string(number), number_width),
-            event.at, story_sentence(run, event));
+                padded(std::to_string(row.event), number_width),
+            row.time, row.text + (event.site.empty() ? "" : " (" + event.site + ")"));
     }
-    add_lines_before(SIZE_MAX);
     return text;
 }
 

@@ -30,7 +30,18 @@ struct program_story {
 /// Throws failure if the trial has no such connection.
 void follow_connection(program_story&, const timeline&, std::uint32_t connection);
 
-/// The events and lines in the order in which they happened, each with its time and a mark.
+/// An event, a printed line or a read of a damaged file.
+struct story_row {
+    std::size_t event = 0;  ///< 0 if it is none
+    bool is_printed = false;
+    time_point time{};
+    std::size_t column = 0;
+    std::string text{};
+};
+/// In the order in which they happened.
+[[nodiscard]] std::vector<story_row> rows_of(const timeline&, const program_story&);
+
+/// Those rows, each with its time and a mark.
 [[nodiscard]] std::string format_story(const timeline&, const program_story&, std::size_t columns);
 
 }  // namespace partita::engine

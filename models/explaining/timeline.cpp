@@ -37,6 +37,11 @@ void describe_program_fault(const timeline& run, timeline_event& event) {
     event.affects_program = true;
 }
 
+/// Only machines have names, and of a program `crashes` would mean something else.
+std::string text_of_crash(const application& app, const std::string& node) {
+    return node + (app.host_names.empty() ? " crashes" : " loses power");
+}
+
 std::string text_of(const application& app, const traced_event& event, const std::string& words) {
     using enum event_kind;
     const std::string node = host_name(app.host_names, event.node);
@@ -58,7 +63,7 @@ std::string text_of(const application& app, const traced_event& event, const std
         case rewrite: return effect("altered");
         case spawn: return node + " starts actor " + words;
         case exit: return node + " ends an actor: " + words;
-        case crash: return node + " crashes";
+        case crash: return text_of_crash(app, node);
         case restart: return node + " restarts";
         case pause: return node + " pauses";
         case resume: return node + " resumes";
@@ -70,7 +75,8 @@ std::string text_of(const application& app, const traced_event& event, const std
         case bound: return "reached: " + words;
         case arrive: return node + " has input " + words;
         case disk: return node + " disk: " + words;
-        case disk_fault: return node + " disk fault: " + words;
+        case disk_fault: return node + (words == "not done" ? " does not finish that disk operation"
+                                                            : " disk fault: " + words);
     }
     // clang-format on
     return {};
@@ -97,7 +103,8 @@ std::string clause_of(const application& app, const traced_event& event, const s
         case fire: return "a timer of " + node + " fires" + (content.empty() ? "" : ": " + content);
         case disk: return node + " uses its disk (" + words + ")";
         case disk_fault: return words == "not done"
-                                    ? node + " crashes before that operation reaches its disk"
+                                    ? text_of_crash(app, node) +
+                                          " before that operation reaches its disk"
                                     : "the disk of " + node + " has a fault (" + words + ")";
         case bound: return "the trial reaches a bound (" + words + ")";
         default: return {};
@@ -169,7 +176,7 @@ void join_restarts(timeline& run) {
         timeline_event& crash = run[last_crash.extract(event.column).mapped()];
         if (crash.at != event.at) continue;
         crash.restarts_at_once = true;
-        event.clause = run.columns[event.column].name + " crashes and restarts";
+        event.clause = crash.text + " and restarts";
     }
 }
 

@@ -33,6 +33,7 @@ struct timeline_event {
     std::string content{};  ///< `commit{id: 1}`
     /// For prose: the event with subject and verb, if sentence() lacks them or repeats itself.
     std::string clause{};
+    std::string site{};  ///< of a disk operation whose clause does not name it
     /// The arrow that ends here, if any: `message`, `late`, `copy`, `altered`, `lost` or `call`.
     std::string_view arrow{};
     std::size_t origin = 0;                ///< the event at which the arrow begins

@@ -73,7 +73,7 @@ class Explanations(ServiceCase):
         events = text.split("Events that lead to it")[1]
         self.assertEqual(events.count('alice -> payments: POST /charges {"purchase": "alice-1"'), 2)
         self.assertIn("alice: will try again", events)
-        self.assertEqual(events.count("payments crashes"), 1)
+        self.assertEqual(events.count("payments loses power"), 1)
         self.assertNotIn("tcp_", events)
         self.assertEqual(self.report("why", "lost.schedule", code=1)["verdict"], "violated")
 

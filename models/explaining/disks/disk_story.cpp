@@ -353,6 +353,10 @@ disk_story disk_story_of(const application& app, const schedule& input, const ou
     return story;
 }
 
+std::string missing_sync_text(const disk_story& story, const name_map& hosts) {
+    return story.missing_syncs.empty() ? "" : story_writer(story, hosts).syncs();
+}
+
 std::vector<std::string> disk_paragraphs(const disk_story& story, const name_map& hosts) {
     constexpr std::size_t summaries_max = 3;
     std::vector<std::string> paragraphs;

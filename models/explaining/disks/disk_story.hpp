@@ -40,6 +40,9 @@ struct disk_story {
 
 [[nodiscard]] std::vector<std::string> disk_paragraphs(const disk_story&, const name_map& hosts);
 
+/// The paragraph that names the missing syncs, or nothing.
+[[nodiscard]] std::string missing_sync_text(const disk_story&, const name_map& hosts);
+
 /// The change that stands for a damage: the one after which a sync is missing, or its first write.
 [[nodiscard]] std::size_t principal_call(const disk_story&, const disk_damage&);
 
