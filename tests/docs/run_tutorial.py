@@ -21,7 +21,7 @@ import subprocess
 import sys
 
 BLOCK = re.compile(r"^```(?P<info>[^\n`]*)\n(?P<body>.*?)^```$", re.MULTILINE | re.DOTALL)
-LANGUAGES = {"c", "cpp", "cmake", "go", "python", "text", "yaml"}
+LANGUAGES = {"c", "cpp", "cmake", "go", "json", "python", "sh", "text", "yaml"}
 # How many of these lines a command prints depends on the speed of the machine.
 PROGRESS = re.compile(
     r"^\d+ (s|min): ([\d,]+ (trials?, .* faults?|of .* failing)|shrinking, .* so far)\n"
