@@ -214,10 +214,8 @@ void print_text(const session& invocation, const std::vector<regression>& all,
         print(line_of(each));
         excuses.add(each.replay.excuses);
     }
-    const verdict result = conclusion_of(all).verdict;
-    // Regress creates nothing, so its replays are here-documents.
-    print(format_excuses(result == verdict::holds ? with_documents(invocation, excuses)
-                                                  : excuse_reports(excuses)));
+    // Regress creates no file, so each replay is a whole schedule. JSON and JUnit have those.
+    print(format_excuses(excuse_reports(excuses)));
     const auto others =
         std::ranges::count_if(all, &replayed::fails_differently, &regression::replay);
     const auto same = std::ranges::count(all, exit_code::violated, entry_code) - others;
@@ -230,7 +228,7 @@ void print_text(const session& invocation, const std::vector<regression>& all,
           " fixed, " + std::to_string(stale) + " stale\n");
     if (stale != 0)
         print("if a stale one is fixed, remove it, or edit its file and delete the # lines\n");
-    if (const int code = exit_code_of(result); code != exit_code::holds)
+    if (const int code = exit_code_of(conclusion_of(all).verdict); code != exit_code::holds)
         print(replay_line(invocation, *std::ranges::find(all, code, entry_code), corpus_file));
 }
 

@@ -66,8 +66,8 @@ std::string format_account(const explore_report& report, const schedule& failing
     constexpr std::ptrdiff_t lines_max = 17;
     const application& app = report.target.app;
     if (app.told.empty()) return "";
-    const std::string text = format_history(
-        app, run_warm(app, failing, isolation_of(report.args.workers)), stall_account::only_notes);
+    const std::string text =
+        format_history(app, run_warm(app, failing, isolation_of(report.args.workers)));
     const bool fits = std::ranges::count(result + text, '\n') <= lines_max;
     return report.args.is_verbose || fits ? text : "";
 }

@@ -176,7 +176,8 @@ subject cluster_subject(const session& invocation, const doctor_arguments& args)
     options.target = args.command.front();
     options.set = args.set;
     subject target = subject_of(invocation, options);
-    target.base.steps = {wait_step{args.time}};
+    // A generated workload has no operations but those of the steps.
+    if (target.app.find_command("op") == nullptr) target.base.steps = {wait_step{args.time}};
     for (const std::string& each : {target.app.detail_parameter, target.app.limits_parameter})
         target.base.application.parameters[each] = "on";
     return target;

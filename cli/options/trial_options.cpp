@@ -148,10 +148,13 @@ std::vector<std::string> words_for(const trial_options& options,
 
 /// By its content, because a schedule may have any permissions.
 bool is_executable(const std::string& file) {
+    constexpr std::size_t start_bytes = 256;
     if (!std::filesystem::is_regular_file(file)) return false;  // a pipe can be read only once
-    std::string start(4, '\0');
+    std::string start(start_bytes, '\0');
     std::ifstream(file, std::ios::binary).read(start.data(), std::ssize(start));
-    return start == "\177ELF" || start.starts_with("#!/");
+    // A schedule can begin with `#!` too, which is a comment there.
+    return start.starts_with("\177ELF") ||
+           (start.starts_with("#!/") && start.find("partita") == std::string::npos);
 }
 
 }  // namespace

@@ -172,6 +172,12 @@ std::uint64_t effect_total(const explore_outcome& result, std::size_t index) {
     return later < result.later_effects.size() ? result.later_effects[later] : 0;
 }
 
+/// Whether the kind acts on connections to localhost, and the search has seen none.
+bool needs_missing_localhost(fault_kind kind, const explore_outcome& result) {
+    return std::ranges::count(row_of(kind).sites, site_place::loopback, &site_form::place) != 0 &&
+           std::ranges::count(result.left_out_kinds, kind) != 0;
+}
+
 /// A line for the kinds that the plan allows, but of which no fault has acted, unless the search
 /// has given a reason.
 std::vector<std::string> idle_kinds(const fault_plan& plan, const explore_outcome& result) {
@@ -242,8 +248,10 @@ coverage_report coverage_of(const subject& target, const fault_plan& plan,
             report.not_tried.emplace_back("faults while a client was running"));
     std::vector<fault_kind> untried = possible_kinds(target);
     std::erase_if(untried, [&](fault_kind it) { return has_acted(it, result); });
-    for (const fault_kind kind : untried)
-        (plan.allows(kind) ? report.idle_kinds : report.kinds_off).emplace_back(to_text(kind));
+    for (const fault_kind kind : untried) {
+        if (!needs_missing_localhost(kind, result))
+            (plan.allows(kind) ? report.idle_kinds : report.kinds_off).emplace_back(to_text(kind));
+    }
     std::ranges::move(idle_kinds(plan, result), std::back_inserter(report.not_tried));
     std::ranges::move(faults_left_off(plan, target), std::back_inserter(report.not_tried));
     report.disturbed_trials = result.disturbed;
@@ -359,7 +367,7 @@ std::string format_coverage_summary(const coverage_report& report) {
         untried.push_back("faults that are off (--kinds): " + joined(report.kinds_off));
     }
     std::ranges::copy(report.shortfalls, std::back_inserter(untried));
-    untried.emplace_back("all that is beyond the bounds, which --verbose prints");
+    untried.emplace_back("more or longer faults than the search allows; see --verbose");
     return fields("commands", {joined(command_lines(report), "; ")}) +
            fields("operations", {joined(function_lines(report), "; ")}) +
            fields("operated", {operated_text(report)}) + fields("outage", {outage_text(report)}) +

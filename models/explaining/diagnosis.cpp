@@ -174,7 +174,9 @@ std::vector<std::size_t> chain_in(diagnosis& why) {
     return reveal_story(why);
 }
 
-std::string headline_of(const std::string& name, const outcome& result) {
+std::string headline_of(const application& app, const outcome& result) {
+    // The user has not named an application of programs.
+    const std::string name = app.host_names.empty() ? app.name : "The trial";
     if (!result.violation) return name + ": all properties hold.";
     const violation& problem = *result.violation;
     if (result.verdict == verdict::inconclusive)
@@ -278,7 +280,7 @@ diagnosis first_run_of(why_subject input) {
     refuse_bad_input(why.result);
     why.run = timeline_of(subject.app, subject.schedule, why.result);
     mark_causal_past(why.run, why.result);
-    why.headline = clipped(legible(headline_of(subject.app.name, why.result)), 300);
+    why.headline = clipped(legible(headline_of(subject.app, why.result)), 300);
     why.replay = replay_command(subject);
     for (const std::string& each : subject.app.remarks)
         why.subject.notices.push_back("Note: " + each);

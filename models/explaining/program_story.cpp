@@ -197,7 +197,10 @@ class event_selector {
             if (each.minor || (each.kind != fault && !is_effect)) continue;
             if (first_fault_ == 0) first_fault_ = each.number;
             const bool is_end = each.reason == "resolve_all";
-            if (std::exchange(is_active, !is_end && !each.restarts_at_once) || !is_end)
+            const bool ends_by_itself = each.reason == "stall" || each.kind == disk_fault;
+            if (std::exchange(is_active, !is_end && !each.restarts_at_once &&
+                                             (is_active || !ends_by_itself)) ||
+                !is_end)
                 weights_[each.number] = is_end ? weight_near_fault : weight_of_fault;
             if (each.restarts_at_once || each.reason == "stall") weights_[each.number] = 0;
             if (is_effect || each.subject)

@@ -53,8 +53,8 @@ std::string format_power_loss(const flattened<power_loss_report>& report,
             "may need no power loss: it also fails if the crash keeps all unsynced changes");
     const auto& kills = report.group->kills;
     return wrapped(subject + sentence_of(report.group->role) +
-                   (report.group->is_at_other_time ? ", at another time" : "")) +
-           (kills ? wrapped("a kill is enough: " + legible(joined(*kills, "; "))) : "");
+                   (report.group->is_at_other_time ? ", at another time" : "") +
+                   (kills ? ": " + legible(joined(*kills, "; ")) : ""));
 }
 
 }  // namespace partita::engine

@@ -25,7 +25,7 @@ PARTITA_PARTIAL_MESSAGE(power_loss_report, needs_power_loss, kills)
 /// no programs, if `result` is not a violation, or if the user interrupts the trials.
 [[nodiscard]] flattened<power_loss_report> power_loss_of(const application&, const schedule&,
                                                          verdict result, runner&);
-/// Returns a line that begins with `subject`, and one with the kills if they are enough. Returns
+/// Returns a line that begins with `subject`, and has the kills if they are enough. Returns
 /// nothing for an empty report, or if the schedule has no power loss.
 [[nodiscard]] std::string format_power_loss(const flattened<power_loss_report>&,
                                             const std::string& subject = "");

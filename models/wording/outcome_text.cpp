@@ -124,7 +124,7 @@ std::string format_ms(duration time) {
     return std::to_string(time.count() / 1'000'000) + "." + fraction + " ms";
 }
 
-std::string format_history(const application& app, const outcome& result, stall_account stalls) {
+std::string format_history(const application& app, const outcome& result) {
     std::string text;
     bool has_open_fault = false;
     auto next = result.history.begin();
@@ -136,7 +136,8 @@ std::string format_history(const application& app, const outcome& result, stall_
         if (each.kind == event_kind::fault) {
             const std::string_view words = result.trace.text(each);
             const bool is_end = words == all_faults_end;
-            if (stalls == stall_account::only_notes && words.starts_with("stall ")) continue;
+            // The note of a stall says the same, with its line of the source.
+            if (words.starts_with("stall ")) continue;
             // A trial of programs ends its faults before each of its last phases.
             if (std::exchange(has_open_fault, !is_end) || !is_end) line = fault_text(app, words);
         }

@@ -12,9 +12,6 @@
 
 namespace partita::engine {
 
-/// A stall is a fault, and also has a note with its line of the source.
-enum class stall_account : std::uint8_t { both, only_notes };
-
 /// Formats a trial: the verdict, then `details` such as the schedule, then what happened. A trial
 /// on real nodes passes its number of `processes`.
 [[nodiscard]] std::string format_trial(const application&, const outcome&, const schedule&,
@@ -23,8 +20,7 @@ enum class stall_account : std::uint8_t { both, only_notes };
 [[nodiscard]] std::string format_ms(duration);
 /// Formats commands and responses. Interleaves faults and notes if the application uses
 /// application_builder::tells().
-[[nodiscard]] std::string format_history(const application&, const outcome&,
-                                         stall_account = stall_account::both);
+[[nodiscard]] std::string format_history(const application&, const outcome&);
 /// Formats the verdict and violation, one field per line.
 [[nodiscard]] std::string format_verdict(verdict, const std::optional<violation>&);
 /// Formats the reason of a search's first inconclusive trial.

@@ -21,6 +21,16 @@ if(PROJECT_BINARY_DIR STREQUAL "${PROJECT_SOURCE_DIR}/build/release")
     set_tests_properties(docs.the_first_run_fits_on_one_screen PROPERTIES LABELS docs)
 endif()
 
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS guide_pages.txt)
+file(STRINGS guide_pages.txt guide_pages)
+foreach(page IN LISTS guide_pages)
+    add_test(NAME docs.whole_output.${page}
+             COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_guide.sh ${Python3_EXECUTABLE}
+                     $<TARGET_FILE:partita_program> ${PROJECT_SOURCE_DIR}/${page})
+    set_tests_properties(docs.whole_output.${page}
+                         PROPERTIES LABELS docs TIMEOUT 600 SKIP_RETURN_CODE 77)
+endforeach()
+
 if(PARTITA_INSTALL AND CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     add_test(
         NAME docs.tutorial_examples_match_their_output

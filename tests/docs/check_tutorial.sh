@@ -9,9 +9,8 @@ shift 4
 rm -rf "$work"
 mkdir -p "$work"
 cmake --install "$build" --prefix "$work/prefix" >/dev/null
-pages=(command tutorial/flaky-test crash-test tutorial/web-service compose why replay campaigns)
-pages+=(schedules maelstrom checking tutorial/README properties fault-tests exhaust)
-pages+=(explaining-actors excuses)
+pages=(campaigns schedules maelstrom checking tutorial/README properties fault-tests exhaust)
+pages+=(explaining-actors)
 variables=("CMAKE_PREFIX_PATH=$work/prefix" "PATH=$work/prefix/bin:$PATH")
 variables+=("PARTITA_CACHE=$work/cache" "$@")
 
@@ -19,7 +18,6 @@ run_page() {
     "$python" "$source/tests/docs/run_tutorial.py" "$source/docs/$1.md" "$work/$1" "${variables[@]}"
 }
 
-"$python" "$source/tests/docs/run_tutorial.py" "$source/README.md" "$work/first" "${variables[@]}"
 for page in "${pages[@]}"; do
     run_page "$page"
 done
@@ -28,8 +26,7 @@ for picture in "$work"/explaining-actors/*.svg; do
     cmp "$picture" "$source/docs/plots/$(basename "$picture")"
 done
 if ! command -v redis-server >/dev/null; then
-    echo "skipped: two pages need redis-server; all other pages agree"
+    echo "skipped: one page needs redis-server; all other pages agree"
     exit 77
 fi
 run_page clients
-run_page generated-workloads

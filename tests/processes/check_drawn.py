@@ -68,6 +68,11 @@ class DrawnCase(ClusterCase):
         return [it for it in lines if it.startswith("op ")]
 
 
+class Doctor(DrawnCase):
+    def test_it_runs_the_operations_of_a_workload(self) -> None:
+        self.assertIn("supported", self.text("doctor", self.adapter(SIZES)))
+
+
 class PlantedBugs(DrawnCase):
     def check(self, workload: str, bug: str, kind: str, operations_max: int) -> list[str]:
         file = self.store(workload, bug)

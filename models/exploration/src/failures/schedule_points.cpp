@@ -6,6 +6,7 @@
 #include <partita/schedules/codec.hpp>
 #include <partita/text/assert.hpp>
 #include <partita/text/duration.hpp>
+#include <partita/trials/host_names.hpp>
 
 #include "reductions.hpp"
 
@@ -22,7 +23,7 @@ std::optional<duration> idle_time_of(const application& app, const step& each) {
 }  // namespace
 
 schedule_points::schedule_points(const application& app, schedule input)
-    : stored_(std::move(input)) {
+    : stored_(std::move(input)), hosts_(app.host_names) {
     add_gaps(app);
     for (std::size_t index = 0; index < stored_.deviations.size(); ++index) add_deviation(index);
 }
@@ -115,6 +116,7 @@ schedule schedule_points::schedule_of(const variant& values) const {
 }
 
 std::vector<std::string> schedule_points::edits_of(const variant& values) const {
+    const schedule named = with_host_names(hosts_, stored_);
     std::vector<std::string> edits;
     if (values.seed) edits.push_back("set seed=" + *values.seed);
     const std::size_t last = values.last_gap.value_or(gaps_.size() - 1);
@@ -124,16 +126,17 @@ std::vector<std::string> schedule_points::edits_of(const variant& values) const 
         if (values.gaps[index] != original_.gaps[index]) {
             edits.push_back("waited " + to_text(values.gaps[index]) + " instead of " +
                             to_text(original_.gaps[index]) +
-                            (is_end ? " at the end" : " before " + to_text(stored_.steps[next])));
+                            (is_end ? " at the end" : " before " + to_text(named.steps[next])));
         }
         if (index == last && !is_end)
-            edits.push_back("left out the steps from " + to_text(stored_.steps[next]) + " on");
+            edits.push_back("left out the steps from " + to_text(named.steps[next]) + " on");
     }
     for (std::size_t index = 0; index < values.deviations.size(); ++index) {
         const std::optional<deviation>& edited = values.deviations[index];
-        const std::string before = to_text(stored_.deviations[index]);
+        const std::string before = to_text(named.deviations[index]);
         if (edited == stored_.deviations[index]) continue;
-        edits.push_back(edited ? "replaced " + before + " with " + to_text(*edited)
+        edits.push_back(edited ? "replaced " + before + " with " +
+                                     to_text(with_host_names(hosts_, *edited))
                                : "left out " + before);
     }
     return edits;

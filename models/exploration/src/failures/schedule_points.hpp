@@ -70,6 +70,7 @@ class schedule_points {
     [[nodiscard]] std::vector<step> steps_through(const variant&, std::size_t gap) const;
 
     schedule stored_;
+    name_map hosts_;
     std::vector<step_range> gaps_;
     std::vector<point> points_;
     std::vector<node_id> targets_;

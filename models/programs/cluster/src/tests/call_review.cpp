@@ -139,13 +139,13 @@ class call_reviewer {
     }
 
     void judge_cancellation(const attempt_chain& chain) {
-        constexpr std::chrono::seconds reaction_time_max(1);
+        constexpr std::chrono::seconds cancellation_time_max(1);
         const logged_call& call = log_.calls[chain.last];
         const logged_call& request = log_.calls[chain.request];
         if (call.fault != proxy_fault::hang || !call.end || !request.is_abandoned || !request.end)
             return;
         if (request.end->position < call.end->position &&
-            call.end->time - request.end->time <= reaction_time_max)
+            call.end->time - request.end->time <= cancellation_time_max)
             add_finding(call_mistake::client_timeout, chain);
     }
 
