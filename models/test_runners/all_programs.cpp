@@ -21,9 +21,7 @@ constexpr const char* programs_script =
 
 /// A command of the shell that starts in the directory of the project.
 std::string shell_command_of(const std::string& directory, word_list words) {
-    const auto executable = std::ranges::find_if(words, [](const std::string& it) {
-        return it.find('=') == std::string::npos || it.find('/') < it.find('=');
-    });
+    const auto executable = executable_in(words);
     if (executable->find('/') != std::string::npos)
         *executable = executable->starts_with('/')
                           ? with_simulated_paths(*executable)

@@ -86,6 +86,13 @@ std::optional<reported_test> read_go_report(std::string_view line) {
     return std::nullopt;
 }
 
+/// A subtest that skips itself lets its parent pass.
+std::optional<reported_test> read_go_report_with_skips(std::string_view line) {
+    const auto skipped =
+        line.starts_with("    ") ? between(line, "--- SKIP: ", " (") : std::nullopt;
+    return skipped ? reported_test{*skipped, test_event::is_skipped} : read_go_report(line);
+}
+
 /// Go shuffles all tests before it selects some.
 word_list go_order(const std::string& prefix, std::uint32_t order) {
     if (order == 0) return {};
@@ -189,8 +196,9 @@ void add_go_tests(listed_test program, const std::string& executable, const word
                .checks_more = !flags.benchmarks.empty()});
 }
 
-/// Runs none of them.
-std::vector<built_program> build_go_programs(const word_list& command, const word_list& variables) {
+/// Runs none of them. `folder` is a name in suite_directory.
+std::vector<built_program> build_go_programs(const word_list& command, const word_list& variables,
+                                             const std::string& folder) {
     // `-C` must be the first flag. Without -c, the go command would strip the lines of the source.
     const auto flags = command.begin() + (command.size() > 3 && command[2] == "-C" ? 4 : 2);
     const word_list build =
@@ -201,7 +209,7 @@ std::vector<built_program> build_go_programs(const word_list& command, const wor
     with_kept_programs(build, variables, [&](const kept_program& program) {
         const std::string directory = project_path(program.directory);
         const std::filesystem::path file = own_path(
-            (std::filesystem::path("bin") / std::filesystem::path(directory).relative_path() /
+            (std::filesystem::path(folder) / std::filesystem::path(directory).relative_path() /
              program.original.filename())
                 .lexically_normal());
         put_own_file(file, read_file(program.copy, program_bytes_max), true);
@@ -235,7 +243,7 @@ bool is_go_test(const word_list& command) {
 
 test_suite list_go_test(const word_list& command) {
     test_suite suite;
-    for (const built_program& each : build_go_programs(command, {})) {
+    for (const built_program& each : build_go_programs(command, {}, "bin")) {
         add_go_tests({.runner = "go",
                       .name = each.directory == "." ? "" : each.directory,
                       .command = command,
@@ -261,7 +269,7 @@ test_suite list_go_program(const word_list& command) {
 }
 
 followed_suite follow_go_test(const word_list& command, test_machine& machine) {
-    followed_suite suite{.runner = "go", .launch_of = {}, .read_report = read_go_report};
+    followed_suite suite{.runner = "go", .launch_of = {}, .read_report = read_go_report_with_skips};
     if (!machine.builds_on_computer()) {
         suite.launch_of = [command](const word_list& names) {
             // With several packages at once, the go command would print their reports late.
@@ -273,7 +281,8 @@ followed_suite follow_go_test(const word_list& command, test_machine& machine) {
         return suite;
     }
     const std::vector<built_program> programs = machine.built_programs([&](const word_list& it) {
-        std::vector<built_program> built = build_go_programs(command, it);
+        std::vector<built_program> built =
+            build_go_programs(command, it, machine.own_folder() + "/bin");
         if (built.empty()) throw failure("go has found no test");
         for (built_program& each : built) {
             const go_flags flags = read_go_flags({each.command.begin() + 1, each.command.end()});
@@ -295,7 +304,7 @@ followed_suite follow_go_program(const word_list& command, test_machine&) {
                 [command](const word_list& names) {
                     return test_launch{command + go_selection(command, names)};
                 },
-            .read_report = read_go_report};
+            .read_report = read_go_report_with_skips};
 }
 
 }  // namespace partita::engine::suites

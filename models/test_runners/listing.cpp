@@ -13,6 +13,7 @@
 #include <models/test_runners/runner.hpp>
 #include <models/test_runners/test_machine.hpp>
 #include <partita/text/failure.hpp>
+#include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/text/shell_words.hpp>
 
@@ -97,30 +98,54 @@ class entered_directory {
     std::filesystem::path previous_ = std::filesystem::current_path();
 };
 
+/// The first words of a container's command, which only start the rest.
+std::ptrdiff_t count_entrypoint_words(const suites::word_list& command) {
+    const auto is_own = [](const std::string& it) {
+        const std::string name = suites::file_name_of(it);
+        return name != "--" && name != "tini" && name != "dumb-init" &&
+               name.find("entrypoint") == std::string::npos;
+    };
+    const auto first = std::ranges::find_if(command, is_own);
+    return first == command.end() ? 0 : first - command.begin();
+}
+
+/// A runner gets further arguments, so a script that only mentions one must not count as such.
+/// Returns the words by which one may be recognised.
+suites::word_list words_of_runner(suites::word_list command) {
+    const std::string first = suites::file_name_of(command.front());
+    const suites::word_list starters = words_in(
+        "go cargo mvn mvnw ctest pytest py.test pytest-3 uv poetry pipenv node nodejs jest vitest "
+        "npx yarn pnpm rspec bundle");
+    if (!first.starts_with("python") && std::ranges::count(starters, first) == 0) return {"script"};
+    std::erase_if(command, [](const std::string& it) { return it.find("://") != it.npos; });
+    return command;
+}
+
 std::optional<followed_suite> follow_command(const program& target, planned_start start) {
     using suites::operator+;
     using suites::word_list;
     const entered_directory project(original_path(target.directory));
     suites::test_machine machine(target, std::move(start));
-    const word_list& own = machine.start().arguments;
-    const word_list command = suites::script_of_package(own, [&](const std::string& it) {
-                                  return machine.real_file(it);
-                              }).value_or(own);
-    // After a script, the shell takes further words for its own arguments.
-    if (command.size() > 1 && command[0].ends_with("sh") && command[1].starts_with('-'))
-        return std::nullopt;
+    const word_list& all = machine.start().arguments;
+    const word_list variables(target.command.begin(), target.command.end() - std::ssize(all));
+    const word_list entrypoint(all.begin(),
+                               all.begin() + (target.container ? count_entrypoint_words(all) : 0));
+    const word_list own(all.begin() + std::ssize(entrypoint), all.end());
+    const auto real_file = [&](const std::string& it) { return machine.real_file(it); };
+    const word_list command = suites::script_of_package(own, real_file).value_or(own);
     const word_list real{machine.start().real_executable};
     const auto* const row = std::ranges::find_if(runner_table, [&](const runner_row& it) {
-        return it.recognises(it.reads_program ? real : command);
+        return it.recognises(it.reads_program ? real : words_of_runner(command));
     });
     if (row == runner_table.end() ||
         (row->follow == suites::follow_maven && !machine.builds_on_computer()))
         return std::nullopt;
     followed_suite suite = row->follow(command, machine);
     suite.plugins = machine.plugins();
-    const word_list variables(target.command.begin(), target.command.end() - std::ssize(own));
-    suite.launch_of = [variables, plain = std::move(suite.launch_of)](const word_list& names) {
+    suite.launch_of = [variables, entrypoint, plain = suite.launch_of](const word_list& names) {
         test_launch launch = plain(names);
+        launch.command.insert(suites::executable_in(launch.command), entrypoint.begin(),
+                              entrypoint.end());
         launch.command = variables + launch.command;
         return launch;
     };

@@ -117,10 +117,9 @@ void add_classes(test_suite& suite, plugin_runner runner, const plugin_list& lis
     }
 }
 
-/// A module has several executions of Surefire if they differ in their settings. `suffix` is empty
-/// for the first.
-void add_execution(test_suite& suite, const word_list& command, const fs::path& module,
-                   const std::string& suffix) {
+/// Compiles the plug-in for one execution, into that folder of suite_directory. Loads no test.
+built_program java_program_of(const fs::path& module, const std::string& folder,
+                              const std::string& suffix) {
     const std::string directory = project_path(lines_in(read_file(module / "directory")).at(0));
     const std::map<std::string, std::string> settings = properties_in(module / "settings");
     word_list class_path = class_path_in(settings);
@@ -132,7 +131,7 @@ void add_execution(test_suite& suite, const word_list& command, const fs::path& 
     const std::string main_class =
         has_jar("junit-platform-launcher") ? "PartitaPlatform" : "PartitaJUnit4";
     const fs::path own =
-        absolute(own_path("maven" / fs::path(directory).relative_path() / ("settings" + suffix)))
+        absolute(own_path(folder / fs::path(directory).relative_path() / ("settings" + suffix)))
             .lexically_normal();
     put_own_file(own, settings_for_plugin(module), false);
     output_of({java_tool("javac"), "-proc:none", "-cp", joined(class_path, ":"), "-d",
@@ -144,6 +143,15 @@ void add_execution(test_suite& suite, const word_list& command, const fs::path& 
     const word_list java = word_list{java_tool("java"), "-ea"} +
                            lines_in(read_file(module / "options")) +
                            word_list{"-cp", joined(class_path, ":"), main_class, own};
+    return {directory, java};
+}
+
+void add_execution(test_suite& suite, const word_list& command, const fs::path& module,
+                   const std::string& suffix) {
+    const built_program program = java_program_of(module, "maven", suffix);
+    const std::string& directory = program.directory;
+    const word_list& java = program.command;
+    const std::map<std::string, std::string> settings = properties_in(module / "settings");
     plugin_list list = lists_of(java, {}, directory).front();
     list.command = java;
     list.can_shuffle = true;
@@ -166,14 +174,10 @@ void add_execution(test_suite& suite, const word_list& command, const fs::path& 
     add_plugin_group(suite, runner, list);
 }
 
-}  // namespace
-
-bool is_maven(const word_list& command) {
-    return names_program({command.front()}, {"mvn", "mvnw"}) &&
-           std::ranges::count(command, "test") != 0;
-}
-
-test_suite list_maven(const word_list& command) {
+/// Builds the tests, and passes on each execution of Surefire. A module has several if they differ
+/// in their settings; the suffix is empty for the first.
+void with_executions(const word_list& command,
+                     const std::function<void(const fs::path&, const std::string& suffix)>& use) {
     const build_directory work;
     // Surefire expects this name.
     const fs::path keeper = work.path / "bin" / "java";
@@ -199,27 +203,37 @@ test_suite list_maven(const word_list& command) {
     std::map<std::string, std::map<std::string, fs::path>> executions;  // by directory and settings
     for (const fs::path& each : modules)
         executions[read_file(each / "directory")].emplace(settings_for_plugin(each), each);
-    test_suite suite;
     for (const auto& [directory, own] : executions) {
         int count = 0;
         for (const auto& [settings, module] : own)
-            add_execution(suite, command, module, ++count == 1 ? "" : "-" + std::to_string(count));
+            use(module, ++count == 1 ? "" : "-" + std::to_string(count));
     }
+}
+
+}  // namespace
+
+bool is_maven(const word_list& command) {
+    return names_program({command.front()}, {"mvn", "mvnw"}) &&
+           std::ranges::count(command, "test") != 0;
+}
+
+test_suite list_maven(const word_list& command) {
+    test_suite suite;
+    with_executions(command, [&](const fs::path& module, const std::string& suffix) {
+        add_execution(suite, command, module, suffix);
+    });
     add_all_programs(suite, false);
     return suite;
 }
 
 followed_suite follow_maven(const word_list& command, test_machine& machine) {
-    // JUnit lists tests without running their code.
     const std::vector<built_program> programs = machine.built_programs([&](const word_list&) {
-        std::vector<built_program> modules;
-        for (const listed_test& each : list_maven(command).tests) {
-            if (!each.group || !each.group->programs.empty()) continue;
-            const built_program module{each.directory, each.group->launch_of({}).command};
-            if (std::ranges::count(modules, module.command, &built_program::command) == 0)
-                modules.push_back(module);
-        }
-        return modules;
+        std::vector<built_program> built;
+        with_executions(command, [&](const fs::path& module, const std::string& suffix) {
+            built.push_back(java_program_of(module, machine.own_folder(), suffix));
+            for (std::string& each : built.back().command) each = with_simulated_paths(each);
+        });
+        return built;
     });
     return followed_by_plugin("maven", command_of_programs(programs, {}));
 }

@@ -84,6 +84,12 @@ std::optional<std::string> between(std::string_view line, std::string_view befor
     return std::string(line.substr(begin, end - begin));
 }
 
+word_list::iterator executable_in(word_list& command) {
+    return std::ranges::find_if(command, [](const std::string& it) {
+        return it.find('=') == std::string::npos || it.find('/') < it.find('=');
+    });
+}
+
 bool names_program(const word_list& command, const word_list& names) {
     constexpr std::ptrdiff_t words_max = 6;
     return std::any_of(

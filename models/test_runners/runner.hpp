@@ -46,6 +46,8 @@ class test_machine;
 [[nodiscard]] std::optional<std::string> between(std::string_view line, std::string_view before,
                                                  std::string_view after);
 
+/// The first word of a command that sets no variable.
+[[nodiscard]] word_list::iterator executable_in(word_list& command);
 /// Whether one of the first words has one of these file names. A runner may follow `npx`,
 /// `uv run` or `bundle exec`.
 [[nodiscard]] bool names_program(const word_list& command, const word_list& names);

@@ -100,7 +100,7 @@ word_list cargo_variables(const kept_program& program) {
 
 /// The name of a build has a hash. A link keeps the program next to those that its tests start.
 std::string link_to(const std::filesystem::path& build, const std::string& name) {
-    const std::filesystem::path link = own_path("bin/" + name);
+    const std::filesystem::path link = own_path(name);
     const std::string inside = project_path(build);
     const std::filesystem::path target =
         inside.starts_with('/')
@@ -142,7 +142,8 @@ word_list running_arguments(word_list arguments) {
 }
 
 /// Without the examples of the documentation.
-std::vector<built_program> build_rust_programs(const word_list& cargo, const word_list& variables) {
+std::vector<built_program> build_rust_programs(const word_list& cargo, const word_list& variables,
+                                               const std::string& folder) {
     std::vector<built_program> programs;
     std::set<std::string> names;
     const word_list build = with_program_arguments(cargo) + word_list{"--list"};
@@ -150,7 +151,7 @@ std::vector<built_program> build_rust_programs(const word_list& cargo, const wor
         word_list words;
         for (const std::string& each : cargo_variables(program))
             words.push_back(with_simulated_paths(each));
-        words.push_back(link_to(program.original, new_name_of(program, names)));
+        words.push_back(link_to(program.original, folder + "/bin/" + new_name_of(program, names)));
         programs.push_back(
             {project_path(program.directory), words + running_arguments(program.arguments)});
     });
@@ -192,7 +193,7 @@ test_suite list_cargo_test(const word_list& command) {
                 return examples.push_back(std::move(*example));
             const std::string directory = project_path(program.directory);
             const std::string name = new_name_of(program, names);
-            words.push_back(link_to(program.original, name));
+            words.push_back(link_to(program.original, "bin/" + name));
             const word_list arguments = running_arguments(program.arguments);
             listed_test whole{
                 .runner = "cargo", .name = name, .command = words, .directory = directory};
@@ -229,8 +230,10 @@ followed_suite follow_cargo_test(const word_list& command, test_machine& machine
             return user + arguments;
         });
     }
-    const std::vector<built_program> programs = machine.built_programs(
-        [&](const word_list& variables) { return build_rust_programs(command, variables); });
+    const std::vector<built_program> programs =
+        machine.built_programs([&](const word_list& variables) {
+            return build_rust_programs(command, variables, machine.own_folder());
+        });
     return followed_rust([programs](const word_list& arguments) {
         return command_of_programs(programs, arguments);
     });

@@ -70,12 +70,15 @@ plugin_finder test_machine::plugin_paths() {
     return [this](std::string_view prefix) { return put_plugin(prefix); };
 }
 
+std::string test_machine::own_folder() const {
+    return "tests-" + to_hex(name_hash(joined(target_.command, "\n")));
+}
+
 std::vector<built_program> test_machine::built_programs(
     const std::function<std::vector<built_program>(const word_list& variables)>& build) const {
     const auto assignments = std::ssize(target_.command) - std::ssize(start_.arguments);
     const word_list variables(target_.command.begin(), target_.command.begin() + assignments);
-    const std::filesystem::path file =
-        own_path("programs-" + to_hex(name_hash(joined(start_.arguments, " "))));
+    const std::filesystem::path file = own_path(own_folder() + "/programs");
     if (std::getenv("PARTITA_TWIN") != nullptr) return programs_in_file(file);
     std::vector<built_program> programs = build(variables);
     put_own_file(file, text_of_programs(programs), false);

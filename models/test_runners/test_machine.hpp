@@ -28,6 +28,8 @@ class test_machine {
     [[nodiscard]] plugin_finder plugin_paths();
     [[nodiscard]] const std::vector<container_mount>& plugins() const { return plugins_; }
 
+    /// A name in suite_directory for its builds. Two commands can build one package differently.
+    [[nodiscard]] std::string own_folder() const;
     /// Calls `build` with the words that set the machine's own variables. The twin that checks
     /// determinism has no tools, and gets the result of the last call.
     [[nodiscard]] std::vector<built_program> built_programs(

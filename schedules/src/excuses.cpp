@@ -48,7 +48,7 @@ constexpr std::array all_excuses{
                "{} kept failing, perhaps because of what an interrupted test had left", ""},
     excuse_row{excuse::untimed_query, "untimed-query", "{} had no timeout", ""},
     excuse_row{excuse::client_timeout, "client-timeout",
-               "{} hung until the client of its request gave up", ""},
+               "after a fault at {}, a request waited until its client gave up", ""},
     excuse_row{excuse::quick_retry, "quick-retry", "{} was repeated a few times without a pause",
                ""},
     excuse_row{excuse::repeated_change, "repeated-change",

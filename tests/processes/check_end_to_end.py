@@ -76,8 +76,29 @@ class Checks(ShopCase):
             cluster = self.shop(bug, re.findall("`(allow: .*?)`", text)[0])
             self.assertIn("allowed-call", self.text("run", cluster, f"--with={fault}"))
 
+    def test_the_suggested_line_has_a_star_for_a_name_that_a_test_has_made_up(self):
+        cluster = self.shop("twice")
+        write("front.py", FRONT.replace("/charges", "/charges/user-x7f3q"))
+        text = self.text("explore", cluster, "--trials=30", "--no-save", "--keep-going",
+                         "--kinds=error_reply,reset", code=1)
+        self.assertIn("'POST /charges/*'", text)
+        self.assertIn("bug 1 of 1,", text)
+
+    def test_a_second_effect_after_a_power_loss_is_only_listed(self):
+        steps = [f"hang {CALL}", "wait 1s", "fault crash back", "fault restart back"]
+        text = self.text("run", self.shop("twice"), *(f"--with={it}" for it in steps))
+        self.assertIn("repeated-change", text)
+
+    def test_a_failed_start_is_not_blamed_on_a_call_of_the_previous_process(self):
+        cluster = self.shop("none")
+        write("front.py", FRONT.replace("class Handler", "os.mkdir('lock')\nclass Handler"))
+        steps = [f"reject {CALL} with 500", "wait 500ms", "fault kill front", "fault restart front"]
+        text = self.text("run", cluster, *(f"--with={it}" for it in steps), code=1)
+        self.assertIn("FileExistsError", text)
+        self.assertNotIn("That followed", text)
+
     def test_a_star_in_a_line_stands_for_any_text(self):
-        for name, code in ("POST /ch*", 0), ("GET *", 1):
+        for name, code in ("POST /ch*", 0), ("*", 0), ("POST *", 1):
             cluster = self.shop("twice", f"allow: effect-twice from front to back '{name}'")
             self.text("run", cluster, f"--with=override {CALL} with 500", code=code)
 
@@ -171,6 +192,31 @@ class LongSuites(ShopCase):
         self.assertIn("has skipped test_shop.py::test_order",
                       self.text("run", cluster, f"--with=reject {CALL} with 503 for 5s", code=1))
 
+    def test_each_test_has_faults_at_a_call_that_others_cause_too(self):
+        cluster = self.suite("none", "def test_order(): assert fetch('POST') == 0",
+                             "def test_gift():",
+                             "    assert os.system('curl -fs -H Gift:1 -d 1 front/orders') == 0")
+        write("front.py", FRONT.replace("        self.send_response(call())", """        global bug
+        bug = "wait" if self.headers["Gift"] else "none"
+        self.send_response(call())"""))
+        text = self.text("explore", cluster, "--trials=80", "--no-save", "--kinds=hang", code=1)
+        self.assertIn("only-test=test_shop.py::test_gift", text)
+
+    def test_only_more_skips_than_without_a_fault_are_a_failure(self):
+        for bug, code in ("none", 0), ("stuck", 1):
+            cluster = self.suite(bug, "def test_off(): fetch('GET'); pytest.skip()",
+                                 "@pytest.mark.skipif(fetch('POST') != 0, reason='down')",
+                                 "def test_order(): pass")
+            text = self.text("run", cluster, f"--with=reject {CALL} with 503 for 5s", code=code)
+            self.assertNotIn("single-use", text)
+
+    def test_a_test_that_needs_another_to_clean_up_is_still_judged_after_faults(self):
+        cluster = self.suite("none", "def test_order(): os.mkdir('a'); assert fetch('POST') == 0",
+                             "def test_clean(): os.rmdir('a')")
+        text = self.text("explore", cluster, "--trials=8", "--no-save")
+        self.assertIn("no-excuse=test-alone", text)
+        self.assertNotIn("single-use", text)
+
 
 class ErrorReplies(ShopCase):
     def test_a_rejected_call_has_no_effect(self):
@@ -223,19 +269,35 @@ require("http2").createServer().on("stream", (stream) => stream.resume().on("err
 # Node closes the connection of a client that leaves, whether or not its handler goes on.
 PATIENT_FRONT = """require("http").createServer((request, reply) => {
     const call = require("http").request("http://back/charges", {method: "POST", agent: false});
-    call.on("response", () => reply.end()).on("error", () => reply.end()).end("1");
+    const forgets = (status) => process.argv[2] === "forgets" && status !== 200;
+    call.on("response", (it) => forgets(it.statusCode) || reply.end());
+    call.on("error", () => reply.end()).end("1");
     if (process.argv[2] === "cancels") reply.on("close", () => call.destroy());
+}).listen(80);"""
+STUBBORN_FRONT = """require("http").createServer(function attempt(request, reply) {
+    const again = () => setTimeout(attempt, 1000, request, reply);
+    require("http").request("http://back/charges", {method: "POST", agent: false})
+        .on("response", (it) => it.resume().statusCode === 200 ? reply.end() : again())
+        .on("error", again).end("1");
 }).listen(80);"""
 
 
 class LeavingClients(ShopCase):
-    def hang(self, behaviour, test_options, code):
-        write("front.js", PATIENT_FRONT)
+    def test_retries_that_outlive_their_client_have_no_end(self):
+        self.assertIn("retries without an end", self.hang(
+            "", "-m 5", 1, f"reject {CALL} with 503 for 15m", STUBBORN_FRONT))
+
+    def test_a_forgotten_request_is_listed_if_its_client_leaves(self):
+        self.assertIn("no-excuse=client-timeout",
+                      self.hang("forgets", "-m 5", 0, f"reject {CALL} with 503"))
+
+    def hang(self, behaviour, test_options, code, fault=f"hang {CALL}", front=PATIENT_FRONT):
+        write("front.js", front)
         write("back.py", BACK)
         cluster = self.cluster(
             "user: root", f"node front: node front.js {behaviour}", "node back: python3 back.py",
             f"tests: curl -fsS {test_options} -d 1 http://front/orders")
-        return self.text("run", cluster, f"--with=hang {CALL}", code=code)
+        return self.text("run", cluster, f"--with={fault}", code=code)
 
     def test_a_call_that_outlives_its_client_fails_whether_or_not_the_test_gives_up(self):
         for options in "", "-m 5":

@@ -8,7 +8,7 @@ import unittest
 
 from check_runners import maven_project
 from cluster_case import write
-from image_case import ImageCase, program
+from image_case import ImageCase, program, script
 
 SHOP = """import http.server
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -50,11 +50,16 @@ class Pytest(FollowedCase):
         cluster = self.check("/usr/bin/python3 -m pytest", "test_shop.py::test_sell")
         self.assertIn('there is no test "x"',
                       self.text("run", cluster, "--set=only-test=x", code=4))
+        self.text("run", cluster, "--set=only-test=x", "--with=fault kill shop", code=4)
+
+    def test_a_script_keeps_its_arguments_even_if_one_names_a_runner(self):
+        os.chmod(write("e2e.sh", "#!/bin/sh", f"test $# = 1 && {FETCH}buy"), 0o755)
+        self.assertEqual(self.pages(self.shop("tests: ./e2e.sh pytest")), ["buy", "buy"])
 
     def test_the_variables_of_the_command_stay(self):
         write("lib/helper.py", "")
         write("test_shop.py", "import helper", PYTEST)
-        self.check("PYTHONPATH=lib /usr/bin/python3 -m pytest", "test_shop.py::test_sell")
+        self.check("env PYTHONPATH=lib /usr/bin/python3 -m pytest", "test_shop.py::test_sell")
 
     def test_a_script_that_starts_the_runner_is_one_test(self):
         write("test_shop.py", PYTEST)
@@ -87,6 +92,18 @@ func Test{name.title()}(t *testing.T) {{
         cluster = self.check("go test ./...", "TestSell")
         self.assertFalse(os.path.exists("buy/ran"))
         self.assertIn("holds", self.text("explore", cluster, "--trials=5", "--no-save"))
+
+    def test_two_commands_can_build_one_package_differently(self):
+        write("buy/b_test.go", "//go:build broken", "", "package buy", 'import "testing"',
+              "func TestBroken(t *testing.T) { t.Fail() }")
+        cluster = self.shop("tests a: go test -tags=broken ./buy", "tests b: go test ./buy")
+        self.assertIn("TestBroken", self.text("run", cluster, code=4))
+
+    def test_a_search_counts_the_subtests_that_are_skipped(self):
+        write("buy/b_test.go", "package buy", 'import "testing"',
+              'func TestMore(t *testing.T) { t.Run("part", (*testing.T).SkipNow) }')
+        self.assertIn("skipped even without a fault: 1", self.text(
+            "explore", self.shop("tests: go test ./..."), "--trials=5", "--no-save"))
 
     def test_an_error_of_the_build_is_bad_input(self):
         write("buy/b_test.go", "package buy", "func {")
@@ -126,11 +143,13 @@ class Native(FollowedCase):
 class Maven(FollowedCase):
     def test_the_contract(self):
         command = maven_project([("junit", "junit", "4.x")])
-        write("src/test/java/ShopTest.java", "public class ShopTest {", *(
+        write("src/test/java/ShopTest.java", "public class ShopTest {",
+              'static { new java.io.File("loaded").mkdir(); }', *(
             f"""@org.junit.Test public void {it}() throws Exception {{
                 new java.net.URL("http://shop/{it}").openStream().close(); }}"""
             for it in ("buy", "sell")), "}")
         self.check(" ".join(command), "ShopTest.sell")
+        self.assertFalse(os.path.exists("loaded"))
 
 
 class RSpec(FollowedCase):
@@ -145,7 +164,8 @@ class RSpec(FollowedCase):
 
     def test_an_image_gets_the_plugin_and_the_project_gets_no_file(self):
         folders = [it for it in ("/usr", "/lib", "/lib64") if os.path.exists(it)]
-        self.check("/usr/bin/rspec", "spec/shop_spec.rb::shop sell", "image e2e: " + self.image(),
+        image = self.image(script("entrypoint.sh", 'exec "$@"'), Entrypoint=["/entrypoint.sh"])
+        self.check("/usr/bin/rspec", "spec/shop_spec.rb::shop sell", "image e2e: " + image,
                    *(f"mount e2e: {it} {it} --read-only" for it in folders),
                    "mount e2e: . /project --read-only", "container e2e: --workdir=/project")
         self.assertFalse(os.path.exists(".partita"))

@@ -187,10 +187,11 @@ class HostFaults(ImageCase):
         steps += ["fault reboot dependent", "sleep 1", "fault restart dependent", watch]
         text = self.partita("run", "compose.yaml", "--set=logs=on",
                             *(f"--with={it}" for it in steps))
+        self.assertIn("all faults end", text)
         phases = {"start": []}
         lines = phases["start"]
         for source, verb, rest in re.findall(r"^(\S+) (\S+) ?(.*)  \(", text, re.MULTILINE):
-            if (source, verb) == ("fault", "resolve_all"):  # the end of the steps
+            if (source, verb) == ("all", "faults"):  # the end of the steps
                 break
             if source == "fault" and verb in ("recreate", "reboot"):
                 lines = phases.setdefault(verb, [])

@@ -25,22 +25,15 @@ TEST(test_tracker, a_test_that_passes_on_a_retry_has_passed) {
     EXPECT_EQ(failed_in_run(tracker, {{"a", fails}, {"a", passes}}, true), test_names{});
 }
 
-TEST(test_tracker, a_test_may_be_skipped_only_if_it_was_skipped_at_first) {
+TEST(test_tracker, some_skipped_tests_are_no_failure_of_a_run) {
     test_tracker tracker;
-    EXPECT_EQ(failed_in_run(tracker, {{"a", passes}, {"b", passes}, {"c", is_skipped}}, true),
-              test_names{});
-    EXPECT_EQ(failed_in_run(tracker, {{"a", passes}, {"b", is_skipped}, {"c", is_skipped}}, true),
-              test_names{"b"});
+    EXPECT_EQ(failed_in_run(tracker, {{"a", passes}, {"b", is_skipped}}, true), test_names{});
 }
 
-TEST(test_tracker, a_later_run_may_not_skip_a_test_that_has_waited_for_something) {
+TEST(test_tracker, a_run_that_succeeds_without_a_report_has_skipped_its_tests) {
     test_tracker tracker;
-    for (const test_names& expected : {test_names{}, test_names{"b"}}) {
-        tracker.begin_run({});
-        tracker.add({"a", passes}, {});
-        tracker.add({"b", is_skipped}, time_point(2ms));
-        EXPECT_EQ(tracker.end_run(true).failed_tests, expected);
-    }
+    tracker.begin_run({});
+    EXPECT_EQ(tracker.end_run(true).skipped_tests, test_names{"all tests"});
 }
 
 TEST(test_tracker, a_run_that_skips_all_tests_has_failed) {

@@ -159,20 +159,50 @@ std::optional<std::size_t> call_sweep::add_call(const std::string& name, const c
 
 void call_sweep::learn_world(const shared_trial& world) {
     constexpr std::size_t saving_max = 50;
-    const bool is_long = world->tests.size() > short_suite_tests_max;
-    if (is_long) {
-        saving_ = static_cast<std::uint32_t>(
-            std::min(world->tests.size() / short_suite_tests_max, saving_max));
+    // The last mark is the end of the tests.
+    const std::size_t tests = std::max<std::size_t>(world->tests.size(), 1) - 1;
+    if (tests > short_suite_tests_max) {
+        is_long_suite_ = true;
+        saving_ = static_cast<std::uint32_t>(std::min(tests / short_suite_tests_max, saving_max));
     }
-    for (const auto& [name, place] : calls_in(world)) {
+    const std::vector<std::pair<std::string, call_place>> calls = calls_in(world);
+    for (const auto& [name, place] : calls) {
         has_many_repeats_ = has_many_repeats_ || place.repeat > swept_repeats_max;
         const std::size_t count = calls_.size();
-        if (add_call(name, place) != count || !is_long) continue;
-        known_call& call = calls_.back();
-        call.test = test_at(world->tests, place.request->time);
-        if (const auto alone = single_tests_.find(call.test); alone != single_tests_.end())
-            move_to_test(call, alone->second);
+        if (add_call(name, place) != count) continue;
+        const std::string test = test_at(world->tests, place.request->time);
+        calls_of_tests_.emplace(name, test);
+        assign_test(test);
     }
+    for (const auto& [name, place] : calls)
+        add_further_call(name, test_at(world->tests, place.request->time), place);
+}
+
+void call_sweep::add_further_call(const std::string& name, const std::string& test,
+                                  const call_place& place) {
+    if (test.empty() || place.request->protocol != request_protocol::http ||
+        !calls_of_tests_.emplace(name, test).second)
+        return;
+    is_full_ = is_full_ || calls_.size() == swept_calls_max;
+    if (calls_.size() == swept_calls_max) return;
+    known_call call{.name = name, .place = place, .further_test = test};
+    for (std::size_t fault = 0; fault < sweep_faults.size(); ++fault) {
+        const bool is_suitable = fault < leading_faults && suits(fault, place);
+        call.states.push_back(is_suitable ? state::waiting : state::unsuitable);
+    }
+    calls_.push_back(std::move(call));
+    assign_test(test);
+}
+
+void call_sweep::assign_test(const std::string& test) {
+    if (!is_long_suite_) return;
+    calls_.back().test = test;
+    if (const auto alone = single_tests_.find(test); alone != single_tests_.end())
+        move_to_test(calls_.back(), alone->second);
+}
+
+std::string call_sweep::title_of(const known_call& call) {
+    return call.further_test.empty() ? call.name : call.name + ", of " + call.further_test;
 }
 
 void call_sweep::move_to_test(known_call& call, const shared_trial& trial) {
@@ -195,7 +225,7 @@ void call_sweep::learn_single_test(const std::string& test, const shared_trial& 
 void call_sweep::learn_turn(const sweep_turn& turn, const shared_trial& trial) {
     constexpr std::size_t faults_max = 3;
     const std::size_t faults = trial->schedule.deviations.size();
-    if (faults >= faults_max) return;
+    if (faults >= faults_max || !calls_.at(turn.call).further_test.empty()) return;
     const duration begin = last_fault_time(*trial);
     for (const auto& [name, place] : calls_in(trial)) {
         if (place.request->time <= begin) continue;
@@ -227,13 +257,16 @@ void call_sweep::note_tried(const sweep_turn& turn) {
 /// All calls get one fault before any gets the next. Calls often share a mistake, so the leading
 /// faults take turns from call to call, and a short search has each of them.
 std::optional<call_sweep::pair_key> call_sweep::next_single() const {
-    for (std::size_t round = 0; round < sweep_faults.size(); ++round) {
-        for (std::size_t call = 0; call < calls_.size(); ++call) {
-            const std::size_t fault =
-                round < leading_faults ? (round + call) % leading_faults : round;
-            if (calls_[call].states[fault] == state::waiting &&
-                !awaited_tests_.contains(calls_[call].test))
-                return pair_key{call, fault};
+    for (const bool is_further : {false, true}) {
+        for (std::size_t round = 0; round < sweep_faults.size(); ++round) {
+            for (std::size_t call = 0; call < calls_.size(); ++call) {
+                const known_call& each = calls_[call];
+                const std::size_t fault =
+                    round < leading_faults ? (round + call) % leading_faults : round;
+                if (each.states[fault] == state::waiting &&
+                    each.further_test.empty() != is_further && !awaited_tests_.contains(each.test))
+                    return pair_key{call, fault};
+            }
         }
     }
     return std::nullopt;
@@ -286,7 +319,7 @@ void call_sweep::report(explore_outcome& outcome) const {
             if (each.states[fault] == state::unsuitable) continue;
             ++row.total;
             if (each.states[fault] == state::tried) ++row.tried;
-            if (each.states[fault] != state::tried) row.not_reached.push_back(each.name);
+            if (each.states[fault] != state::tried) row.not_reached.push_back(title_of(each));
         }
         if (row.total != 0) rows.push_back(std::move(row));
     }

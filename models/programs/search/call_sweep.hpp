@@ -72,6 +72,8 @@ class call_sweep {
         std::vector<state> states{};  ///< by fault
         /// Unless empty, the call waits for a trial in which this test runs alone.
         std::string test{};
+        /// Unless empty, an earlier test has the same call, and this is that of the named test.
+        std::string further_test{};
     };
     struct call_pair {
         call_place second;  ///< in a trial with a fault at the first call
@@ -83,6 +85,12 @@ class call_sweep {
         const shared_trial&);
     /// Returns its index, or nothing if there are too many.
     std::optional<std::size_t> add_call(const std::string& name, const call_place&);
+    /// Another test may take another path through the same request, so its call gets the leading
+    /// faults too.
+    void add_further_call(const std::string& name, const std::string& test, const call_place&);
+    /// In a long suite, the newest call then waits for the trial of its test.
+    void assign_test(const std::string& test);
+    [[nodiscard]] static std::string title_of(const known_call&);
     /// Moves it into the trial of its test, if that has the call.
     static void move_to_test(known_call&, const shared_trial&);
     [[nodiscard]] bool suits(std::size_t fault, const call_place&) const;
@@ -100,6 +108,8 @@ class call_sweep {
     std::vector<pair_key> waiting_pairs_;
     std::set<std::string> awaited_tests_;               // whose trials have been drawn
     std::map<std::string, shared_trial> single_tests_;  // that have run; null unless they have held
+    std::set<std::pair<std::string, std::string>> calls_of_tests_;  // the names of both
+    bool is_long_suite_ = false;
     std::uint32_t saving_ = 1;
     bool is_full_ = false;
     bool has_many_repeats_ = false;

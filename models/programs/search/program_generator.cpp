@@ -12,6 +12,7 @@
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/programs.hpp>
 #include <partita/trials/stalls.hpp>
+#include <partita/trials/test_parameters.hpp>
 #include <partita/trials/violation_kinds.hpp>
 
 #include "search_odds.hpp"
@@ -260,6 +261,9 @@ void program_generator::learn_work(const program_draft& draft, const trial_repor
 bool program_generator::learn(const program_draft& draft, const schedule& trial,
                               const trial_report& report) {
     learn_work(draft, report);
+    if (const auto skips = report.amendments.find(std::string(skipped_tests_parameter));
+        skips != report.amendments.end())
+        skipped_tests_ = skips->second;
     if (draft.recalled) recall_.value().note_run(draft.recalled->first);
     sign_log::signs signs = signs_.read(report);
     const bool has_news = !signs.news.empty();
@@ -401,6 +405,8 @@ void program_generator::report(explore_outcome& outcome) const {
     if (!encrypted_call_.empty() && plan_.allows(fault_kind::error_reply))
         outcome.add_shortfall("error replies on encrypted connections, such as that " +
                               encrypted_call_);
+    if (!skipped_tests_.empty())
+        outcome.add_shortfall("the tests that are skipped even without a fault: " + skipped_tests_);
     if (!can_place_any_) return;
     name_times_without_faults(outcome.left_out);
     outcome.inventory = points_.inventory().counts();

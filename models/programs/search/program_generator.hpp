@@ -274,9 +274,10 @@ class program_generator {
     std::vector<node_id> nodes_;
     random_source random_;
     fault_placer placer_{plan_, nodes_, random_};
-    rule_list rules_;        // that the plan allows
-    rule_list later_rules_;  // they join the others when a trial has shown child processes
-    rule_list call_rules_;   // the same, when one has shown a call that they suit
+    rule_list rules_;            // that the plan allows
+    rule_list later_rules_;      // they join the others when a trial has shown child processes
+    rule_list call_rules_;       // the same, when one has shown a call that they suit
+    std::string skipped_tests_;  // their number, unless there are none
     std::optional<call_sweep> sweep_;  // null unless existing tests are the workload
     std::string encrypted_call_;       // the first that a trial has shown
     program_points points_{plan_, rules_, random_};

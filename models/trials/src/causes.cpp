@@ -7,6 +7,7 @@
 #include <partita/text/hash.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/host_names.hpp>
+#include <partita/trials/test_parameters.hpp>
 
 namespace partita {
 namespace {
@@ -79,6 +80,8 @@ std::uint32_t wording_of(std::string_view text) {
 failure_cause cause_of(const application& app, const failing_schedule& failure) {
     const violation& problem = failure.violation;
     failure_cause cause{problem.property + ": " + problem.kind, {}, problem.identity};
+    // The identity names the mistake and its call, and many faults show the same one.
+    if (app.has_tests && problem.property == calls_property) return cause;
     for (const step& each : failure.schedule.steps) {
         const auto* const words = std::get_if<fault_step>(&each);
         if (words == nullptr) continue;

@@ -9,6 +9,7 @@
 
 #include <partita/trials/gap_rule.hpp>
 #include <partita/trials/supervision.hpp>
+#include <partita/trials/test_parameters.hpp>
 #include <partita/trials/violation_kinds.hpp>
 
 #include "driver.hpp"
@@ -76,12 +77,15 @@ void review_failed_rerun(const prepared_schedule& prepared, outcome& report, wor
         report.violation = reference.violation;
         return;
     }
-    const auto tests = reference.amendments.find(std::string(single_use_parameter));
-    if (tests == reference.amendments.end()) return;
+    std::map<std::string, std::string> amendments = reference.amendments;
+    std::erase_if(amendments, [](const auto& it) {
+        return it.first != single_use_parameter && it.first != skipped_tests_parameter;
+    });
+    if (amendments.empty()) return;
     prepared_schedule amended = prepared;
-    amended.settings.set(tests->first, tests->second);
+    for (const auto& [name, value] : amendments) amended.settings.set(name, value);
     report = run_again(amended);
-    report.amendments.insert(*tests);
+    report.amendments.merge(amendments);
 }
 
 }  // namespace

@@ -474,7 +474,8 @@ class cluster_actor final : public operated_actor {
         } else if (is_server && (is_excused || (follows_child && grant(excuse::child_loss)))) {
             self.note(program_killed{end.description});
             self.send_after(restart_pause, restart_timeout{});
-        } else if (const auto crash = crash_at_call(*options_.cluster, resources_, self, end)) {
+        } else if (const auto crash = crash_at_call(*options_.cluster, resources_, self,
+                                                    timing_.last_start(), end)) {
             if (crash->is_allowed) self.note(program_killed{end.description});
             if (!crash->is_allowed) note_exit(self, crash->end, true);
             self.send_after(pause.value_or(restart_pause), policy_timeout{});

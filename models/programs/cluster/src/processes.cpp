@@ -95,6 +95,9 @@ result<void> check_cluster(const cluster_file& file, const settings& parameters)
         apply_test_settings(parameters, target);
         if (auto status = check_program(target); !status) return status;
     }
+    if (parameters.has(skipped_tests_parameter) &&
+        !parse_number(parameters.value(skipped_tests_parameter)))
+        return fail(error_code::bad_input, "skipped-tests: expected a number");
     if (parameters.has(only_test_parameter) && !parameters.is(only_test_parameter, "none") &&
         !can_select_tests(*cluster)) {
         return fail(error_code::bad_input,
@@ -248,9 +251,12 @@ void add_tests(application& app, const cluster_layout& cluster) {
                               "the tests that do not pass twice; a trial adds them itself"});
     app.parameters.push_back(
         {std::string(only_test_parameter), "none", "the name of the one test that runs"});
+    app.parameters.push_back(
+        {std::string(skipped_tests_parameter), "0",
+         "how many tests are skipped without a fault; a trial sets it itself"});
     app.amend = [others = app.amend](const trace& log, const settings& parameters) {
         const auto amendment = others(log, parameters);
-        return amendment ? amendment : amend_single_use(log);
+        return amendment ? amendment : amend_tests(log);
     };
     const application parts =
         define_application(app.name).tells<test_run_end>([](const test_run_end& it) {

@@ -142,7 +142,11 @@ void call_recorder::on_reset(time_point now) {
         call.has_failed = call.has_failed || call.end.value().time == now;
     }
     if (!lost_bytes_.empty()) on_caller_bytes(std::exchange(lost_bytes_, {}), now);
-    for (const open_call& each : open_) end_call(log_->calls[each.index], now, true);
+    for (const open_call& each : open_) {
+        logged_call& call = log_->calls[each.index];
+        call.is_abandoned = call.is_abandoned || !call.handled;
+        end_call(call, now, true);
+    }
     on_program_end(now, false);
 }
 

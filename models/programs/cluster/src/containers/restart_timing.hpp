@@ -19,6 +19,7 @@ class restart_timing {
     explicit restart_timing(const cluster_host& host) : host_(host) {}
 
     void on_start(time_point now);
+    [[nodiscard]] time_point last_start() const { return start_; }
     /// The program has exited without a fault. Returns the pause before its next start, or nothing
     /// if its policy has none.
     [[nodiscard]] std::optional<duration> on_exit(time_point now, int status);

@@ -27,17 +27,18 @@ const logged_call* recently_failed_call(const call_log& log, node_id caller, tim
 }  // namespace
 
 std::optional<call_crash> crash_at_call(const cluster_layout& cluster, supervised_resources& shared,
-                                        const context& server, const program_end& end) {
+                                        const context& server, time_point start,
+                                        const program_end& end) {
     if (end.status == 0 || !shared.calls || !shared.has_ended_setup ||
         cluster.host_of(server.node()).role != host_role::server)
         return std::nullopt;
     const logged_call* const call =
         recently_failed_call(*shared.calls, server.node(), server.now());
-    if (call == nullptr) {
+    if (call == nullptr || call->begin.time < start) {
         // Many services exit if they cannot connect, and rely on their restart policy.
         const std::optional<logged_call> lost =
             allowed_but_lost(cluster, call_check::crash, *shared.calls, server.node(),
-                             server.now() - reaction_time_max);
+                             std::max(start, server.now() - reaction_time_max));
         if (!lost || !shared.excuses.grant(excuse::allowed_call, call_text(cluster, *lost)))
             return std::nullopt;
         return call_crash{.is_allowed = true, .end = end};

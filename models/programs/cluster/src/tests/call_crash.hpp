@@ -15,7 +15,9 @@ struct call_crash {
 };
 
 /// For a server that has failed right after one of its calls did. No restart policy excuses that.
+/// `start` is that of its program; earlier calls are those of another process.
 [[nodiscard]] std::optional<call_crash> crash_at_call(const cluster_layout&, supervised_resources&,
-                                                      const context& server, const program_end&);
+                                                      const context& server, time_point start,
+                                                      const program_end&);
 
 }  // namespace partita::detail

@@ -17,6 +17,8 @@ constexpr std::size_t tight_attempts_min = 5;
 /// Programs choose lower bounds, and each further attempt costs real time.
 constexpr std::size_t endless_attempts_min = 120;
 constexpr std::size_t slow_attempts_min = 3;
+/// For this long, a request whose client has left is watched for its next attempt.
+constexpr std::chrono::seconds attempt_pause_max(30);
 
 bool is_open_at(const logged_call& request, std::uint64_t position) {
     return !request.handled || request.handled->position > position;
@@ -69,6 +71,7 @@ class call_reviewer {
         std::vector<std::vector<std::size_t>> requests(log_.calls.size());
         for (std::size_t index = 0; index < log_.calls.size(); ++index) {
             requests[index] = follow_requests(index);
+            follow_abandoned(index, requests[index]);
             if (requests[index].empty() && pollers == poller_rule::exempt)
                 note_background(log_.calls[index]);
         }
@@ -109,17 +112,41 @@ class call_reviewer {
             open, [&](std::size_t it) { return !is_open_at(log_.calls[it], call.begin.position); });
         std::vector<std::size_t> newest(open.end() - std::min(rivals_max, std::ssize(open)),
                                         open.end());
-        // A stream may stay open indefinitely, and need have no reply.
-        if (call.protocol == request_protocol::http && !call.is_stream &&
-            call.begin.position >= times_.first_position)
-            open_requests_[call.callee].push_back(index);
+        if (is_request(call)) open_requests_[call.callee].push_back(index);
         return newest;
+    }
+
+    /// The code of a request may go on after its connection has closed. So without an open request,
+    /// a call belongs to an abandoned one if it repeats a failed call of that, or follows at once.
+    void follow_abandoned(std::size_t index, std::vector<std::size_t>& requests) {
+        constexpr std::chrono::seconds delay_max(1);
+        const logged_call& call = log_.calls[index];
+        const auto failed = abandoned_attempts_.find(key_of(call));
+        const auto last = last_abandoned_.find(call.caller);
+        if (requests.empty() && failed != abandoned_attempts_.end()) {
+            requests = {failed->second};
+        } else if (requests.empty() && last != last_abandoned_.end()) {
+            const std::optional<log_moment>& end = log_.calls[last->second].end;
+            if (end && call.begin.time - end->time <= delay_max) requests = {last->second};
+        }
+        if (!call.has_failed) {
+            abandoned_attempts_.erase(key_of(call));
+        } else if (!requests.empty() && log_.calls[requests.back()].is_abandoned) {
+            abandoned_attempts_[key_of(call)] = requests.back();
+        }
+        if (call.is_abandoned && is_request(call)) last_abandoned_[call.callee] = index;
+    }
+
+    /// A stream may stay open indefinitely, and need have no reply.
+    [[nodiscard]] bool is_request(const logged_call& call) const {
+        return call.protocol == request_protocol::http && !call.is_stream &&
+               call.begin.position >= times_.first_position;
     }
 
     void add_attempt(std::size_t index, const std::vector<std::size_t>& requests) {
         const logged_call& call = log_.calls[index];
         const auto [entry, is_new] = latest_chains_.try_emplace(key_of(call), chains_.size());
-        if (is_new || !continues(chains_[entry->second], call)) {
+        if (is_new || !continues(chains_[entry->second], call, requests)) {
             entry->second = chains_.size();
             chains_.push_back({.request = requests.back(), .first = index, .last = index});
         } else {
@@ -165,10 +192,12 @@ class call_reviewer {
         if (call.has_failed) lost_effects_[key] = call.content;
     }
 
-    [[nodiscard]] bool continues(const attempt_chain& chain, const logged_call& call) const {
+    [[nodiscard]] bool continues(const attempt_chain& chain, const logged_call& call,
+                                 const std::vector<std::size_t>& requests) const {
         const logged_call& previous = log_.calls[chain.last];
         return previous.has_failed && previous.end.value().position < call.begin.position &&
-               is_open_at(log_.calls[chain.request], call.begin.position);
+               (is_open_at(log_.calls[chain.request], call.begin.position) ||
+                requests.back() == chain.request);
     }
 
     void add_finding(call_mistake found, const attempt_chain& chain,
@@ -215,6 +244,33 @@ class call_reviewer {
         if (call.end && call.handled.value().position < call.end->position) chain.change = change;
     }
 
+    /// Whether the client has left, and the service still waits or makes further attempts.
+    [[nodiscard]] bool outlives_request(const attempt_chain& chain) const {
+        const logged_call& request = log_.calls[chain.request];
+        const logged_call& last = log_.calls[chain.last];
+        const bool may_go_on = last.has_failed &&
+                               times_.now - last.begin.time < attempt_pause_max &&
+                               times_.now - log_.calls[chain.first].begin.time < times_.bound;
+        return request.is_abandoned &&
+               (hangs(last) || may_go_on ||
+                (!is_open_at(request, last.begin.position) && goes_on(chain)));
+    }
+
+    [[nodiscard]] bool goes_on(const attempt_chain& chain) const {
+        const logged_call& last = log_.calls[chain.last];
+        return chain.attempts >= slow_attempts_min && last.has_failed &&
+               times_.now - last.begin.time < times_.bound / 2;
+    }
+
+    /// A server that closes with its client does not show whether it would ever have answered.
+    void judge_silence(const attempt_chain& chain) {
+        const logged_call& request = log_.calls[chain.request];
+        const logged_call& last = log_.calls[chain.last];
+        if (request.is_abandoned && !request.is_accepted && last.has_failed && request.end &&
+            last.end.value().position < request.end->position && chain.attempts == 1)
+            add_finding(call_mistake::client_timeout, chain);
+    }
+
     /// The latest call that has met a fault says what a request is waiting for.
     void judge_open_requests() {
         std::map<std::size_t, std::pair<time_point, const attempt_chain*>> disturbed;  // by request
@@ -222,9 +278,11 @@ class call_reviewer {
             const logged_call& first = log_.calls[each.first];
             const bool has_met_fault =
                 first.fault || (first.has_failed && first.protocol == request_protocol::http);
-            const logged_call& request = log_.calls[each.request];
-            const bool is_left_waiting = request.is_abandoned && hangs(log_.calls[each.last]);
-            if (!has_met_fault || (request.handled && !is_left_waiting)) continue;
+            if (!has_met_fault) continue;
+            if (log_.calls[each.request].handled && !outlives_request(each)) {
+                judge_silence(each);
+                continue;
+            }
             const attempt_chain*& latest =
                 disturbed.try_emplace(each.request, first.begin.time, &each).first->second.second;
             if (each.last > latest->last) latest = &each;
@@ -241,11 +299,9 @@ class call_reviewer {
             review_.is_hung = review_.is_hung || hangs(last);
             return;
         }
-        const bool goes_on = chain.attempts >= slow_attempts_min && last.has_failed &&
-                             times_.now - last.begin.time < times_.bound / 2;
-        add_finding(hangs(last) ? call_mistake::no_timeout
-                    : goes_on   ? call_mistake::endless_retries
-                                : call_mistake::never_answered,
+        add_finding(hangs(last)      ? call_mistake::no_timeout
+                    : goes_on(chain) ? call_mistake::endless_retries
+                                     : call_mistake::never_answered,
                     chain);
         judged_.insert(chain.request);
     }
@@ -253,6 +309,8 @@ class call_reviewer {
     const call_log& log_;
     review_times times_;
     std::map<node_id, std::vector<std::size_t>> open_requests_;  // by callee, oldest first
+    std::map<node_id, std::size_t> last_abandoned_;              // requests, by callee
+    std::map<call_key, std::size_t> abandoned_attempts_;  // the request whose call keeps failing
     std::set<call_key> background_;
     std::set<call_key> start_calls_;  // that have succeeded outside of all requests
     /// By request, callee and name: the content of a call whose effect its caller has not learned.

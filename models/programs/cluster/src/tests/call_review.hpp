@@ -14,7 +14,7 @@ namespace partita::detail {
 
 enum class call_mistake : std::uint8_t {
     no_timeout,       ///< the request waits for a call that hangs
-    client_timeout,   ///< that call has ended only when the client of the request left
+    client_timeout,   ///< after a fault, the request has ended only when its client left
     never_answered,   ///< it has no answer, although its call has failed long ago
     tight_loop,       ///< many attempts without a pause
     quick_retry,      ///< a few

@@ -6,12 +6,10 @@
 #include <string_view>
 
 #include <partita/runtime/ids.hpp>
+#include <partita/trials/test_parameters.hpp>
 
 /// The checks that existing tests get without any code; see docs/calls.md.
 namespace partita::detail {
-
-/// The property of the first three checks. The others belong to `exits` and `recovers`.
-inline constexpr std::string_view calls_property = "calls";
 
 enum class call_check : std::uint8_t { no_timeout, retries, effect_twice, crash, recovery };
 /// In the order of the enumerators.

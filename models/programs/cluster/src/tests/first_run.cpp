@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include <partita/runtime/node.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
@@ -53,8 +54,8 @@ call_verdict verdict_on(const call_finding& finding, const call_log& log,
     }
     if (finding.mistake == client_timeout) {
         return {call_check::no_timeout, "request never ends",
-                caller + " waited for its call " + own_call + " until the client of " + request +
-                    " gave up",
+                "after a fault at its call " + own_call + ", " + caller + " did not answer " +
+                    request + " until its client gave up",
                 excuse::client_timeout};
     }
     if (finding.mistake == never_answered) {
@@ -163,6 +164,11 @@ class first_run {
         return std::nullopt;
     }
 
+    [[nodiscard]] bool has_lost_power(node_id id) const {
+        const node* const machine = control_.find(id);
+        return machine == nullptr || machine->incarnation() != 1;
+    }
+
     bool judge_calls() {
         const std::optional<std::uint64_t> first =
             shared_.calls ? first_call_position() : std::nullopt;
@@ -180,7 +186,10 @@ class first_run {
         if (!std::exchange(is_hung_, is_waiting_ && review.is_hung)) hung_since_ = control_.now();
         for (const call_finding& each : review.findings) {
             const logged_call call = log.calls[each.call];
-            const call_verdict verdict = verdict_on(each, log, cluster_, bound_);
+            call_verdict verdict = verdict_on(each, log, cluster_, bound_);
+            // A power loss may have undone the first change, for example a rename.
+            if (each.changed_node && has_lost_power(*each.changed_node))
+                verdict.listed_as = excuse::repeated_change;
             const std::string subject = call_text(cluster_, call);
             const std::optional<excuse> reason = is_allowed(cluster_, verdict.check, call)
                                                      ? excuse::allowed_call
@@ -201,6 +210,10 @@ class first_run {
 
     bool judge_tests() {
         for (const test_run& each : runs_since(trial_.trace(), 0)) {
+            const std::string& only = shared_.parameters->value(only_test_parameter);
+            if (each.end.failed_tests.empty() && only != "none" && shared_.test_starts.empty())
+                return give_up(
+                    {"tests reach no service", "there is no test " + shown(only), false});
             if (each.end.failed_tests.empty()) continue;
             if (!trial_.is_disturbed()) {
                 return give_up({"tests fail without a fault",
@@ -211,9 +224,6 @@ class first_run {
                 return give_up({"test fails during a fault", each.description});
         }
         if (trial_.is_disturbed() || (shared_.calls && first_call_position())) return true;
-        const std::string& only = shared_.parameters->value(only_test_parameter);
-        if (only != "none" && shared_.test_starts.empty())
-            return give_up({"tests reach no service", "there is no test " + shown(only), false});
         return give_up({"tests reach no service",
                         "the tests have passed, but have sent nothing to any service over TCP",
                         false});

@@ -13,6 +13,7 @@
 #include <partita/text/hash.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
+#include <partita/trials/test_parameters.hpp>
 #include <partita/trials/violation_kinds.hpp>
 
 #include "recovery.hpp"
@@ -30,6 +31,12 @@ struct single_use_tests {
 };
 PARTITA_MESSAGE(single_use_tests, value)
 
+/// A note: the value that skipped_tests_parameter needs.
+struct usual_skips {
+    std::uint64_t count = 0;
+};
+PARTITA_MESSAGE(usual_skips, count)
+
 constexpr std::string_view no_single_use = "none";
 
 /// The name of a test may have any characters, and a parameter may not.
@@ -45,6 +52,7 @@ struct rerun_failure {
     std::string description{};
     /// A request of the tests has had an error or no reply, or they could not send any.
     bool has_errors = false;
+    std::uint64_t skips = 0;  ///< 0 unless there are more than usual
 };
 
 class later_runs {
@@ -67,7 +75,7 @@ class later_runs {
             return true;
         const std::optional<logged_call> cause = faulted_call();
         std::optional<rerun_failure> failure = run_once();
-        if (failure && !trial_.is_disturbed()) return note_single_use(*failure);
+        if (failure && !trial_.is_disturbed()) return note_usual_failure(*failure);
         // Pools, caches and circuit breakers take their time.
         if (failure) failure = run_after(std::min<duration>(15s, bound_));
         if (!failure) return true;
@@ -195,6 +203,25 @@ class later_runs {
                           calls().subspan(earlier_calls));
     }
 
+    /// Many tests skip themselves if a service does not answer.
+    void add_skips(const std::vector<test_run>& runs, rerun_failure& failure) const {
+        constexpr std::size_t names_max = 4;
+        std::vector<std::string> names;
+        for (const test_run& each : runs)
+            names.insert(names.end(), each.end.skipped_tests.begin(), each.end.skipped_tests.end());
+        const std::uint64_t usual = shared_.parameters->number(skipped_tests_parameter);
+        if (names.size() <= usual) return;
+        failure.skips = names.size();
+        if (!failure.tests.empty()) return;
+        failure.tests = {"a test"};
+        if (names.size() > names_max) {
+            names.resize(names_max);
+            names.emplace_back("and others");
+        }
+        failure.description = "the runner has skipped " + joined(names) + ": " +
+                              grouped(failure.skips) + " instead of " + grouped(usual);
+    }
+
     [[nodiscard]] std::optional<rerun_failure> failure_in(const std::vector<test_run>& runs,
                                                           std::span<const logged_call> new_calls) {
         rerun_failure failure;
@@ -206,6 +233,7 @@ class later_runs {
                 failure.description = run.description;
             }
         }
+        add_skips(runs, failure);
         if (failure.tests.empty()) return std::nullopt;
         const auto is_own = [this](const logged_call& it) { return is_tester(it.caller); };
         failure.has_errors = std::ranges::none_of(new_calls, is_own) ||
@@ -216,10 +244,16 @@ class later_runs {
         return failure;
     }
 
-    bool note_single_use(const rerun_failure& failure) {
+    /// The trial runs again with what it notes here. A test that runs alone may lack the one that
+    /// cleans up after it, which says nothing about the whole suite.
+    bool note_usual_failure(const rerun_failure& failure) {
         std::vector<std::string> digests = failure.digests;
         if (single_use_ != no_single_use) digests.push_back(single_use_);
-        if (shared_.excuses.grant(excuse::single_use, failure.tests.front())) {
+        const bool is_whole = shared_.parameters->is(only_test_parameter, "none");
+        if (is_whole && failure.skips != 0) {
+            act_on(trial_, testers_.front(),
+                   [count = failure.skips](fiber_context& self) { self.note(usual_skips{count}); });
+        } else if (is_whole && shared_.excuses.grant(excuse::single_use, failure.tests.front())) {
             act_on(trial_, testers_.front(), [value = joined(digests, "+")](fiber_context& self) {
                 self.note(single_use_tests{value});
             });
@@ -236,8 +270,7 @@ class later_runs {
 
     [[nodiscard]] std::optional<logged_call> allowed_cause(
         const std::optional<logged_call>& cause) const {
-        if (cause && is_allowed(cluster_, call_check::recovery, *cause)) return cause;
-        if (!shared_.calls || (cause && cause->fault)) return std::nullopt;
+        if (cause) return is_allowed(cluster_, call_check::recovery, *cause) ? cause : std::nullopt;
         // Services may fail to connect while they start.
         const auto first = std::ranges::find_if(
             calls(), [this](const logged_call& it) { return is_tester(it.caller); });
@@ -282,7 +315,11 @@ bool run_tests_again(live_trial& trial, const cluster_layout& cluster, duration 
     return later_runs(trial, cluster, bound).run();
 }
 
-std::optional<std::pair<std::string, std::string>> amend_single_use(const trace& log) {
+std::optional<std::pair<std::string, std::string>> amend_tests(const trace& log) {
+    if (const auto skips = log.notes<usual_skips>(); !skips.empty()) {
+        return std::pair(std::string(skipped_tests_parameter),
+                         std::to_string(skips.front().value.count));
+    }
     const auto notes = log.notes<single_use_tests>();
     if (notes.empty()) return std::nullopt;
     return std::pair(std::string(single_use_parameter), notes.front().value.value);

@@ -30,9 +30,38 @@ std::vector<node_id> machines_named(const cluster_layout& cluster, const std::st
     return nodes;
 }
 
+/// A star alone covers all calls. Otherwise it stands for text within one part of a path.
+bool covers(const std::string& pattern, const std::string& name) {
+    std::string escaped;
+    for (const char each : pattern) {
+        if (each == '?' || each == '[' || each == '\\') escaped += '\\';
+        escaped += each;
+    }
+    return pattern == "*" || ::fnmatch(escaped.c_str(), name.c_str(), FNM_PATHNAME) == 0;
+}
+
+/// Tests make up names, so a long part of a path that has a digit may differ in the next trial.
+std::string with_stars(const std::string& name) {
+    constexpr std::size_t made_up_bytes_min = 7;
+    std::string pattern;
+    for (std::size_t begin = 0; begin <= name.size();) {
+        const std::size_t end = std::min(name.find('/', begin), name.size());
+        const std::string part = name.substr(begin, end - begin);
+        const bool is_made_up = begin != 0 && part.size() >= made_up_bytes_min &&
+                                part.find_first_of("0123456789") != std::string::npos;
+        pattern += (begin == 0 ? "" : "/") + (is_made_up ? "*" : part);
+        begin = end + 1;
+    }
+    return pattern;
+}
+
 result<void> add_runner(cluster_host& host, const std::string& search_path) {
     host.program.search_path = search_path;
-    return engine::follow_suite(host.program).map([&](std::optional<engine::followed_suite> it) {
+    // A command can set its variables itself.
+    program plain = host.program;
+    if (plain.command.size() > 2 && plain.command[0] == "env" && !plain.command[1].starts_with('-'))
+        plain.command.erase(plain.command.begin());
+    return engine::follow_suite(plain).map([&](std::optional<engine::followed_suite> it) {
         if (!it) return;
         if (host.program.container)
             std::ranges::copy(it->plugins, std::back_inserter(host.program.container->mounts));
@@ -128,13 +157,12 @@ std::optional<logged_call> allowed_but_lost(const cluster_layout& cluster, call_
 bool is_allowed(const cluster_layout& cluster, call_check check, const logged_call& call) {
     return std::ranges::any_of(cluster.allowed_calls, [&](const allowed_call& it) {
         return it.check == check && it.caller == call.caller && it.callee == call.callee &&
-               (it.name == call.name ||
-                ::fnmatch(it.name.c_str(), call.name.c_str(), FNM_NOESCAPE) == 0);
+               covers(it.name, call.name);
     });
 }
 
 std::string call_text(const cluster_layout& cluster, const logged_call& call) {
-    return "`" + call.name + "` from " + cluster.name_of(call.caller) + " to " +
+    return "`" + with_stars(call.name) + "` from " + cluster.name_of(call.caller) + " to " +
            cluster.name_of(call.callee);
 }
 
@@ -142,8 +170,11 @@ std::string allow_hint(const cluster_layout& cluster, call_check check, const lo
     const std::string name(call_check_names.at(static_cast<std::size_t>(check)));
     return ". If that is intended, add the line `allow: " +
            shell_line({name, "from", cluster.name_of(call.caller), "to",
-                       cluster.name_of(call.callee), call.name}) +
-           "`";
+                       cluster.name_of(call.callee), with_stars(call.name)}) +
+           "`" +
+           (cluster.host_of(call.caller).program.container
+                ? "; in a Compose file, `allow` is one list"
+                : "");
 }
 
 }  // namespace partita::detail

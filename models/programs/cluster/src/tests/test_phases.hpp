@@ -30,8 +30,8 @@ PARTITA_MESSAGE(call_violation, kind, explanation)
 /// Call when the servers have recovered. Returns as above.
 [[nodiscard]] bool run_tests_again(live_trial&, const cluster_layout&, duration bound);
 
-/// For application::amend: the tests that a trial without faults has seen fail the second time.
-[[nodiscard]] std::optional<std::pair<std::string, std::string>> amend_single_use(const trace&);
+/// For application::amend: what a trial without faults has seen fail or skipped the second time.
+[[nodiscard]] std::optional<std::pair<std::string, std::string>> amend_tests(const trace&);
 
 // What the two runs share.
 

@@ -6,17 +6,14 @@ namespace partita::detail {
 
 void test_tracker::begin_run(time_point now) {
     events_.clear();
-    late_skips_.clear();
     last_event_ = now;
 }
 
 void test_tracker::add(engine::reported_test report, time_point now) {
-    if (!first_tests_ && started_.insert(report.name).second)
+    if (!first_tests_ && report.event != engine::test_event::is_skipped &&
+        started_.insert(report.name).second)
         starts_.emplace_back(report.name,
                              report.event == engine::test_event::begins ? now : last_event_);
-    // Computing takes no time, so such a test has waited for something, such as a service.
-    if (first_tests_ && report.event == engine::test_event::is_skipped && now > last_event_)
-        late_skips_.insert(report.name);
     last_event_ = now;
     events_.push_back(std::move(report));
 }
@@ -30,13 +27,13 @@ test_tracker::run_result test_tracker::end_run(bool has_succeeded) {
     if (!first_tests_) {
         first_tests_.emplace(report.passed).insert(report.failed.begin(), report.failed.end());
     }
+    result.skipped_tests.assign(report.skipped.begin(), report.skipped.end());
+    // A runner may also succeed without a test, or print none in the form that the user has chosen.
+    if (has_succeeded && report.names.empty()) result.skipped_tests = {"all tests"};
     // Many tests skip themselves if a service does not answer.
-    const bool has_only_skips = report.skipped.size() == report.names.size();
-    for (const std::string& each : report.skipped) {
-        if (!has_only_skips && !first_tests_->contains(each) && !late_skips_.contains(each))
-            continue;
-        result.failed_tests.push_back(each);
-        if (has_succeeded && result.reason.empty()) result.reason = "has skipped " + each;
+    if (has_succeeded && !report.names.empty() && report.skipped.size() == report.names.size()) {
+        result.failed_tests = result.skipped_tests;
+        result.reason = "has skipped " + result.failed_tests.front() + ", and run no test";
     }
     // A runner that stops at a known failure must not hide the later tests.
     for (const std::string& each : *first_tests_) {

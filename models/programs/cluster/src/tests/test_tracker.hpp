@@ -17,6 +17,7 @@ class test_tracker {
     struct run_result {
         /// Those that have not passed, although they should have. May be empty after a failure.
         std::vector<std::string> failed_tests{};
+        std::vector<std::string> skipped_tests{};
         std::string reason{};  ///< set if they have failed although the runner has succeeded
     };
 
@@ -32,7 +33,6 @@ class test_tracker {
 
    private:
     std::vector<engine::reported_test> events_;  // of the current run
-    std::set<std::string> late_skips_;           // the same, unless it is the first
     time_point last_event_{};
     std::vector<std::pair<std::string, time_point>> starts_;
     std::set<std::string> started_;

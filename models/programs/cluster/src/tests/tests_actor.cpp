@@ -90,10 +90,11 @@ class tests_actor final : public operated_actor {
     void on_end(context& self, const program_end& end) override {
         const program_end whole = with_last_output(end, last_output_);
         test_tracker::run_result run = tracker_.end_run(end.status == 0);
+        if (!options_.host.suite) run.skipped_tests.clear();
         if (end.status != 0 && run.failed_tests.empty()) run.failed_tests = tests_in_output(end);
-        self.note(
-            test_run_end{std::move(run.failed_tests),
-                         name() + " " + (run.reason.empty() ? whole.description : run.reason)});
+        self.note(test_run_end{std::move(run.failed_tests),
+                               name() + " " + (run.reason.empty() ? whole.description : run.reason),
+                               std::move(run.skipped_tests)});
         if (end.status != 0) attach_failure(self, whole, name(), name());
         end_run(self);
     }
@@ -118,7 +119,10 @@ class tests_actor final : public operated_actor {
     /// For the rest of a trial, the first run is a client that always succeeds.
     void end_run(context& self) {
         if (std::exchange(has_run_, true)) return;
-        if (can_select_tests(*options_.cluster)) resources_.test_starts = tracker_.starts();
+        if (can_select_tests(*options_.cluster) && !tracker_.starts().empty()) {
+            resources_.test_starts = tracker_.starts();
+            resources_.test_starts.emplace_back("", self.now());  // no test runs from now on
+        }
         self.note(program_exit{false, name() + " has ended its tests"});
     }
 

@@ -18,8 +18,9 @@ struct test_run_end {
     /// Empty if it has passed. The name of the machine if its output does not name the tests.
     std::vector<std::string> failed_tests;
     std::string description;
+    std::vector<std::string> skipped_tests{};
 };
-PARTITA_MESSAGE(test_run_end, failed_tests, description)
+PARTITA_MESSAGE(test_run_end, failed_tests, description, skipped_tests)
 
 [[nodiscard]] std::unique_ptr<behaviour> make_tests_actor(const node&, cluster_actor_options);
 

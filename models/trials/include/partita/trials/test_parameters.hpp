@@ -20,6 +20,11 @@ inline constexpr std::string_view date_parameter = "start-date";
 /// The date on which the test was searched. It starts then, unless date_parameter is set.
 inline constexpr std::string_view today_parameter = "today";
 
+/// Of the first three checks in docs/calls.md. The others belong to `exits` and `recovers`.
+inline constexpr std::string_view calls_property = "calls";
+/// How many tests of the line `tests` are skipped without a fault. A trial without faults sets it.
+inline constexpr std::string_view skipped_tests_parameter = "skipped-tests";
+
 /// `partita test` keeps its builds in this directory of the project.
 inline constexpr std::string_view suite_directory = ".partita";
 
