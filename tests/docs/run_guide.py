@@ -22,7 +22,7 @@ from run_tutorial import BLOCK, PROGRESS, Disagreement, run_block
 
 COMMAND = re.compile(r"^\$ ((?:.*\\\n)*.*)\n", re.MULTILINE)
 ID = re.compile(r"\bpartita (?:why|replay) ([0-9a-f]{4,64})\b")
-NUMBER = re.compile(r"\b(?:0x)?[0-9a-f]{4,}\b|\d[\d,.]*")
+NUMBER = re.compile(r"\b(?:0x)?[0-9a-f]{4,}\b|\d[\d,.]*(?:\s+(?:ms|s|min)\b)?")
 VERDICT = re.compile(r"^(?:verdict|property|kind|flaky|fixed):.*", re.MULTILINE)
 
 

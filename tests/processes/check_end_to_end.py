@@ -85,7 +85,8 @@ class Checks(ShopCase):
         self.assertIn("bug 1 of 1,", text)
 
     def test_a_second_effect_after_a_power_loss_is_only_listed(self):
-        steps = [f"hang {CALL}", "wait 1s", "fault crash back", "fault restart back"]
+        steps = [f"override {CALL} with 500", "wait 500ms", "fault crash back",
+                 "fault restart back"]
         text = self.text("run", self.shop("twice"), *(f"--with={it}" for it in steps))
         self.assertIn("repeated-change", text)
 
