@@ -47,7 +47,8 @@ function(partita_add_tests name)
         target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR}/runtime/processes/src)
     elseif(name STREQUAL programs)
         # These tests use the private headers of all that searches and judges programs.
-        target_link_libraries(${target} PRIVATE partita::process_cluster partita::workloads)
+        target_link_libraries(
+            ${target} PRIVATE partita::process_cluster partita::workloads partita::test_lists)
         foreach(folder IN ITEMS runtime/processes/src models/exploration/src models/programs/search
                                 models/programs/cluster/src)
             target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR}/${folder})
