@@ -143,11 +143,11 @@ class Native(FollowedCase):
 class Maven(FollowedCase):
     def test_the_contract(self):
         command = maven_project([("junit", "junit", "4.x")])
+        tests = (f"""@org.junit.Test public void {it}() throws Exception {{
+                     new java.net.URL("http://shop/{it}").openStream().close(); }}"""
+                 for it in ("buy", "sell"))
         write("src/test/java/ShopTest.java", "public class ShopTest {",
-              'static { new java.io.File("loaded").mkdir(); }', *(
-            f"""@org.junit.Test public void {it}() throws Exception {{
-                new java.net.URL("http://shop/{it}").openStream().close(); }}"""
-            for it in ("buy", "sell")), "}")
+              'static { new java.io.File("loaded").mkdir(); }', *tests, "}")
         self.check(" ".join(command), "ShopTest.sell")
         self.assertFalse(os.path.exists("loaded"))
 
