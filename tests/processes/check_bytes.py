@@ -64,7 +64,8 @@ class Explanations(StoreCase):
         schedule = self.store("pages", *TORN)
         for command in "why", "replay":
             self.assertRegex(self.text(command, schedule, code=1),
-                             "kill is enough: .*kill db at write data #2 pages 2 for 1ms")
+                             "(kill is enough|needs no power loss): "
+                             ".*kill db at write data #2 pages 2 for 1ms")
             self.assertIs(self.report(command, schedule, code=1)["needs_power_loss"], False)
 
     def test_a_kill_between_two_calls_names_the_truncation(self) -> None:

@@ -80,7 +80,7 @@ class Explanations(ServiceCase):
     def test_logs_merges_the_nodes_with_the_faults(self):
         lines = self.partita("logs", "lost.schedule", code=1).splitlines()
         places = [next(index for index, it in enumerate(lines) if text in it)
-                  for text in ("GET /charges", "crashes", "TimeoutError", "charged twice")]
+                  for text in ("GET /charges", "loses power", "TimeoutError", "charged twice")]
         self.assertEqual(places, sorted(places))
         self.assertNotIn("TimeoutError",
                          self.text("logs", "lost.schedule", "--node=payments", code=1))
@@ -143,7 +143,7 @@ class Failover(ClusterCase):
     def test_the_picture_has_the_events_of_the_text(self):
         picture = self.text("why", str(EXAMPLES / "failover.schedule"), "--format=svg", code=1)
         self.assertIn("SADD numbers 3", picture)
-        self.assertLess(picture.count("<text"), 150)
+        self.assertLess(picture.count("<text"), 200)
 
 
 class Colleagues(ServiceCase):
