@@ -287,7 +287,7 @@ std::pair<sweep_turn, schedule> call_sweep::take_single() {
         awaited_tests_.insert(test);
         schedule alone = calls_[call].place.trial->schedule;
         alone.application.parameters[std::string(only_test_parameter)] = test;
-        return {{.single_test = test}, std::move(alone)};
+        return {sweep_turn{.single_test = test}, std::move(alone)};
     }
     calls_[call].states[fault] = state::taken;
     return with_line({call, fault}, calls_[call].place);
