@@ -175,7 +175,9 @@ class NodeTest(FollowedCase):
     def test_the_script_of_a_package_is_followed(self):
         write("package.json", '{"scripts": {"test": "node --test"}}')
         write("shop.test.js", REQUIRE, 'const { it } = require("node:test");', JAVASCRIPT)
-        self.check("npm test", "shop.test.js::sell")
+        # Debian's Node.js comes without npm, which a trial does not start anyway.
+        os.chmod(write("npm", "#!/bin/sh", "exit 1"), 0o755)
+        self.check("./npm test", "shop.test.js::sell")
 
 
 class PackageCase(FollowedCase):
