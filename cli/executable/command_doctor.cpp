@@ -177,7 +177,8 @@ subject cluster_subject(const session& invocation, const doctor_arguments& args)
     options.set = args.set;
     subject target = subject_of(invocation, options);
     // A generated workload has no operations but those of the steps.
-    if (target.app.find_command("op") == nullptr) target.base.steps = {wait_step{args.time}};
+    if (target.app.find_command("op") == nullptr) target.base.steps.clear();
+    target.base.steps.emplace_back(wait_step{args.time});
     for (const std::string& each : {target.app.detail_parameter, target.app.limits_parameter})
         target.base.application.parameters[each] = "on";
     return target;

@@ -62,10 +62,9 @@ class Explanations(StoreCase):
 
     def test_a_kill_that_tears_the_same_write_is_enough(self) -> None:
         schedule = self.store("pages", *TORN)
-        for command in "why", "replay":
+        for command, label in ("why", "kill is enough"), ("replay", "needs no power loss"):
             self.assertRegex(self.text(command, schedule, code=1),
-                             "(kill is enough|needs no power loss): "
-                             ".*kill db at write data #2 pages 2 for 1ms")
+                             label + ": .*kill db at write data #2 pages 2 for 1ms")
             self.assertIs(self.report(command, schedule, code=1)["needs_power_loss"], False)
 
     def test_a_kill_between_two_calls_names_the_truncation(self) -> None:

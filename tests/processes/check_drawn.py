@@ -73,6 +73,16 @@ class Doctor(DrawnCase):
         self.assertIn("supported", self.text("doctor", self.adapter(SIZES)))
 
 
+class Spellings(DrawnCase):
+    def test_a_message_of_an_operation_has_a_plain_name_and_keeps_the_old_one(self) -> None:
+        cluster = self.adapter(SIZES)
+        line = "kill db at receive workload -> db {} #{} for 1ms"
+        for name in "operation", "op_request":
+            self.assertIn("db was killed by SIGKILL", self.account(cluster, line.format(name, 1)))
+            self.assertIn("not met: " + line.format("operation", 900),
+                          self.text("run", cluster, "--with=" + line.format(name, 900)))
+
+
 class PlantedBugs(DrawnCase):
     def check(self, workload: str, bug: str, kind: str, operations_max: int) -> list[str]:
         file = self.store(workload, bug)

@@ -131,7 +131,7 @@ class Checks(ShopCase):
         self.assertIn("retries without a pause", self.search(cluster, code=1))
 
     def test_only_tests_that_send_changes_are_excused_for_leftovers(self):
-        # After a failed call, `front` answers 404 for good. Only a POST may have caused that.
+        # After a failed call, `front` answers 404 permanently. Only a POST may have caused that.
         for method, code in ("GET", 1), ("POST", 0):
             cluster = self.shop("stuck", tests=f"curl -fsS -m 20 -X {method} http://front/orders")
             write("front.py", FRONT.replace("502", "404").replace("do_POST", f"do_{method}"))
@@ -178,6 +178,11 @@ class LongSuites(ShopCase):
     def test_a_call_has_its_faults_with_only_its_own_test(self):
         cluster = self.suite("twice", "def test_order(): assert fetch('POST') == 0")
         self.assertIn("only-test=test_shop.py::test_order", self.search(cluster, code=1))
+
+    def test_a_green_result_says_that_the_other_tests_were_left_out(self):
+        cluster = self.suite("none", "def test_order(): assert fetch('POST') == 0")
+        self.assertIn("the other tests after a fault",
+                      self.partita("explore", cluster, "--trials=6", "--no-save"))
 
     def test_a_test_that_needs_others_has_its_faults_among_them(self):
         needy = "def test_order(): assert state and fetch('POST') == 0"

@@ -37,7 +37,7 @@ class FollowedCase(ImageCase):
         return [it.split()[1] for it in lines if it in ("shop buy", "shop sell")]
 
     def check(self, command, name_of_sell, *lines):
-        """Each test runs twice, whatever the runner may cache, and one can run alone."""
+        """Each test runs twice, even if the runner has a cache, and one can run alone."""
         cluster = self.shop(f"tests e2e: {command}", *lines)
         self.assertEqual(sorted(self.pages(cluster, "--twice")), ["buy", "buy", "sell", "sell"])
         self.assertEqual(self.pages(cluster, f"--set=only-test={name_of_sell}"), ["sell", "sell"])

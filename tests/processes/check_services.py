@@ -143,7 +143,7 @@ class Failover(ClusterCase):
     def test_the_picture_has_the_events_of_the_text(self):
         picture = self.text("why", str(EXAMPLES / "failover.schedule"), "--format=svg", code=1)
         self.assertIn("SADD numbers 3", picture)
-        self.assertLess(picture.count("<text"), 200)
+        self.assertLess(picture.count("<text") - picture.count("<text class='printed'"), 150)
 
 
 class Colleagues(ServiceCase):

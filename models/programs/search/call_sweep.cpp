@@ -343,8 +343,8 @@ void call_sweep::report(explore_outcome& outcome) const {
     if (!calls_.empty())
         outcome.left_out.emplace_back("429 after a call's effect, and all faults at each pair");
     if (std::ranges::any_of(single_tests_, [](const auto& it) { return it.second != nullptr; }))
-        outcome.left_out.emplace_back("the other tests after a fault at one test's call");
-    if (has_many_repeats_) outcome.left_out.emplace_back("the repeats of a call after the 50th");
+        outcome.add_shortfall("the other tests after a fault at one test's call");
+    if (has_many_repeats_) outcome.add_shortfall("the repeats of a call after the 50th");
     outcome.is_saturated = outcome.is_saturated && !has_single() && !has_pair() &&
                            awaited_tests_.size() == single_tests_.size();
 }

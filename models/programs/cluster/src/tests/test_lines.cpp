@@ -43,6 +43,7 @@ bool covers(const std::string& pattern, const std::string& name) {
 /// Tests make up names, so a long part of a path that has a digit may differ in the next trial.
 std::string with_stars(const std::string& name) {
     constexpr std::size_t made_up_bytes_min = 7;
+    if (name.find(" /") == std::string::npos) return name;  // a method of gRPC, or a query
     std::string pattern;
     for (std::size_t begin = 0; begin <= name.size();) {
         const std::size_t end = std::min(name.find('/', begin), name.size());
