@@ -221,7 +221,15 @@ int remove_entries(const corpus_arguments& args) {
 /// Imports nothing if any file is invalid.
 int import_files(const session& invocation, const corpus_arguments& args) {
     std::vector<counterexample> read;
-    for (const std::string& file : args.files) {
+    std::vector<std::string> files;
+    for (const std::string& each : args.files) {
+        if (!std::filesystem::is_directory(each)) {
+            files.push_back(each);
+            continue;
+        }
+        for (const auto& file : schedule_files_in(each)) files.push_back(file.string());
+    }
+    for (const std::string& file : files) {
         const auto entry = value_or_throw(parse_counterexample(read_text_file(file).text, file));
         read.push_back(moved(invocation, entry, file, corpus_directory(args)));
     }
@@ -365,8 +373,9 @@ void add_corpus(declaration& parser, session& invocation) {
     command.word({"ID", "", "Id prefix, at least four digits"}, args->id);
     declare(command, args->filter);
 
-    command = add("import", "Add exported files", "regressions/*.schedule", import_files);
-    command.words({"FILE", "", "Files written by corpus export", true}, args->files);
+    command = add("import", "Add exported files", "regressions", import_files);
+    command.words({"FILE", "", "Files written by corpus export, or their directory", true},
+                  args->files);
 
     command = add("merge", "Add all entries of another corpus", "other.db", merge_corpus);
     command.word({"FILE", "", "The other corpus", true}, args->file);
