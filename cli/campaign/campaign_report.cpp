@@ -13,6 +13,7 @@
 #include <models/suites/test_suite.hpp>
 #include <models/wording/json_report.hpp>
 #include <partita/corpus/corpus.hpp>
+#include <partita/faults/thread_site.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/schedules/signature.hpp>
 #include <partita/text/legible.hpp>
@@ -35,10 +36,23 @@ bool is_simpler(const counterexample& left, const counterexample& right) {
            std::pair(fault_count(right.schedule), right.id);
 }
 
+/// Any edit moves the instructions of a function, and another seed stalls another of its threads.
+schedule with_stalls_by_function(schedule input) {
+    for (deviation& each : input.deviations) {
+        std::optional<thread_site> site = thread_site_of(each.site.parts());
+        if (!site) continue;
+        site->place = std::string(function_of_place(site->place));
+        site->thread = 0;
+        each.site = site_label(to_text(*site));
+    }
+    return input;
+}
+
 /// A flaky test fails in other ways with other seeds, and is still the same test.
 std::string key_of(const schedule& input, const violation& problem) {
     const auto test = test_of(input);
-    return test ? "test " + test->first + '\0' + test->second : signature_of(input, problem);
+    return test ? "test " + test->first + '\0' + test->second
+                : signature_of(with_stalls_by_function(input), problem);
 }
 
 /// Requires: the two have one key. All tests of an unknown runner have one name.
@@ -196,7 +210,7 @@ excuse_counts campaign_report::excuses() const {
         const auto [first, last] = baseline.equal_range(key_of(each.schedule, each.violation));
         if (fails(each) &&
             std::any_of(first, last, [&](const auto& it) { return is_known_as(each, it.second); }))
-            sum.add({.id = excuse::baseline, .trials = 1, .example = each.schedule});
+            sum.add(excused_trials{excuse::baseline, {"the baseline"}, 1, each.schedule});
     }
     return sum;
 }
