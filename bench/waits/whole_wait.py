@@ -47,7 +47,7 @@ def wait_for(program: Path, bug: Bug, seed: int, label: str) -> float | None:
         file.write_text(correct)
         regress = measure(program, file.parent, "regress", "--jobs", 1)
     trials = re.search(r"^searched +([\d,]+)", search.output, re.MULTILINE)
-    neighbours = re.search(r"tried (\d+) neighbour", regress.output)
+    neighbours = re.search(r"tried (\d+) similar", regress.output)
     times = [it.processor_seconds for it in (search, why, regress)]
     lines = len(stored["schedule"]["steps"]) + len(stored["schedule"]["deviations"])
     print_row(label, seed, trials[1] if trials else "?", lines, neighbours[1] if neighbours else 0,

@@ -104,12 +104,12 @@ traced_replay replay_here(const session& invocation, stored_schedule& input,
     result.outcome.trace_changed = input.finding && input.finding->trace_hash != trial.trace_hash;
     if (result.outcome.trace_changed && trial.verdict == verdict::holds)
         result.notices.emplace_back(
-            "only this schedule was tried; without --here its neighbours are too");
+            "only this schedule was tried; without --here similar ones are too");
     const bool fits = std::count(trial.met.begin(), trial.met.end(), false) == 0;
     result.outcome.fit = fits ? replay_fit::exact : replay_fit::stale;
     if (!fits)
         result.outcome.edits = {
-            "not all of its sites were reached; without --here it may be repaired"};
+            "not all of its faults have happened; without --here it may be repaired"};
     assertion_counts assertions;
     count_assertions(assertions, trial);
     judge_replay(invocation, input, assertions, isolation, result);

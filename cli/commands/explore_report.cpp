@@ -91,8 +91,10 @@ std::string format_result(const explore_report& report) {
     if (finding) {
         text += "found with " + counted(fault_count(finding->generated), "fault");
         if (finding->shrink_trials != 0) {
-            text += ", shrunk to " + grouped(fault_count(finding->schedule)) + " in " +
-                    counted(finding->shrink_trials, "trial");
+            const std::size_t left = fault_count(finding->schedule);
+            text += ", shrunk " +
+                    (left == fault_count(finding->generated) ? "" : "to " + grouped(left) + " ") +
+                    "in " + counted(finding->shrink_trials, "trial");
         }
         text += ":\n" + indented(report.target.app, finding->schedule) +
                 format_delay(finding->bug) + format_power_loss(report.power_loss);

@@ -204,6 +204,16 @@ PARTITA_PARTIAL_MESSAGE(crash_report, application, verdict, reason, disk, states
                         unlisted_failures, counterexamples, interrupted, nondeterminism,
                         description, seconds, listing_seconds, check_seconds, excuses)
 
+/// The words of a schedule for a power loss do not explain themselves.
+std::string meaning_of(const deviation& line) {
+    if (line.action == "withhold") return "  (the disk loses this change)";
+    if (line.action == "keep") return "  (the disk keeps this change)";
+    if (line.action != "crash") return "";
+    return line.site.text().find(" timer command_ended ") == std::string::npos
+               ? "  (power loss)"
+               : "  (power loss after the command)";
+}
+
 std::string format_failure(const crash_report& report, std::size_t index) {
     constexpr std::size_t lines_max = 12;
     const crash_failure_report& each = report.failures[index];
@@ -215,7 +225,8 @@ std::string format_failure(const crash_report& report, std::size_t index) {
                        wrapped("because: " + legible_lines(problem.explanation));
     const std::vector<deviation>& lines = each.schedule.deviations;
     for (std::size_t line = 0; line < std::min(lines.size(), lines_max); ++line)
-        text += "    " + to_text(with_host_names(report.target.app.host_names, lines[line])) + "\n";
+        text += "    " + to_text(with_host_names(report.target.app.host_names, lines[line])) +
+                meaning_of(lines[line]) + "\n";
     if (lines.size() > lines_max)
         text += "    and " + counted(lines.size() - lines_max, "more line") + "\n";
     return text + each.explain + each.replay;

@@ -6,6 +6,7 @@
 #include <partita/schedules/codec.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
+#include <partita/trials/host_names.hpp>
 
 namespace partita::cli {
 namespace {
@@ -20,7 +21,7 @@ std::string failure_in_words(const violation& problem) {
 std::string neighbours_in_words(const replay_outcome& outcome) {
     if (outcome.neighbours == 0) return "";
     const std::string text =
-        "    tried " + counted(outcome.neighbours, "neighbouring schedule") + ": the failure " +
+        "    tried " + counted(outcome.neighbours, "similar schedule") + ": the failure " +
         (outcome.overlapping == 0 ? "does not occur\n"
                                   : "occurs only in " + grouped(outcome.overlapping) +
                                         " whose faults overlap, unlike the stored ones\n");
@@ -43,6 +44,10 @@ std::string format_replay(const replayed& replayed) {
     return text + "replay: " + fit_in_words(replayed.outcome) + "\n" + details_of(replayed);
 }
 
+std::string schedule_text(const replayed& replayed, const schedule& input) {
+    return to_text(replayed.app ? with_host_names(replayed.app->host_names, input) : input);
+}
+
 std::string details_of(const replayed& replayed) {
     const replay_outcome& outcome = replayed.outcome;
     std::string text;
@@ -55,10 +60,10 @@ std::string details_of(const replayed& replayed) {
         text += "    ran the whole test: " + counted(replayed.whole_trials, "state") + "\n";
     text += neighbours_in_words(outcome);
     if (!outcome.nearby_violation) return text;
-    text += "    a neighbour has another failure: " + failure_in_words(*outcome.nearby_violation) +
-            "\n";
+    text += "    a similar schedule has another failure: " +
+            failure_in_words(*outcome.nearby_violation) + "\n";
     if (!outcome.nearby_failing) return text;
-    std::istringstream lines(to_text(*outcome.nearby_failing));
+    std::istringstream lines(schedule_text(replayed, *outcome.nearby_failing));
     for (std::string line; std::getline(lines, line);) text += "        " + line + "\n";
     return text;
 }
@@ -69,7 +74,8 @@ std::string replay_summary(const replayed& replayed) {
     if (replayed.reproduces())
         return fit + (replayed.fails_differently ? ", fails differently" : ", reproduces");
     if (replayed.outcome.report.verdict != verdict::holds) return fit + ", inconclusive";
-    return fit + (replayed.outcome.nearby_violation ? ", fixed, but a neighbour fails" : ", fixed");
+    return fit + (replayed.outcome.nearby_violation ? ", fixed, but a similar schedule fails"
+                                                    : ", fixed");
 }
 
 int exit_code_of(const replayed& result) {

@@ -21,6 +21,9 @@ struct replay_fields : replay_outcome {
 /// failure other than the stored one.
 [[nodiscard]] std::string details_of(const replayed&);
 
+/// A schedule of that replay, with the user's names for machines.
+[[nodiscard]] std::string schedule_text(const replayed&, const schedule&);
+
 /// `exact, reproduces`, `repaired, fixed`, `stale`: for a list.
 [[nodiscard]] std::string replay_summary(const replayed&);
 

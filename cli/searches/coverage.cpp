@@ -346,6 +346,8 @@ std::string reached_text(const coverage_report& report) {
         parts.push_back(grouped(at_pairs.tried) + " of " + counted(at_pairs.total, "pair") +
                         " of calls");
     if (points != 0) parts.push_back(grouped(tried) + " of " + counted(points, "fault point"));
+    // Faults may have happened all the same, at times that were not aimed at a point.
+    if (points != 0 && tried == 0) parts.back() += " (no fault was aimed at one yet)";
     if (points != 0 && report.earlier_points != 0)
         parts.back() += ", " + grouped(report.earlier_points) + " of them only in earlier searches";
     if (places != 0)
@@ -359,8 +361,12 @@ std::string format_coverage_summary(const coverage_report& report) {
     // A long list is of kinds that hardly apply, such as partitions for one program.
     constexpr std::size_t named_kinds_max = 8;
     std::vector<std::string> untried;
-    if (!report.idle_kinds.empty())
+    if (report.idle_kinds.size() > named_kinds_max) {
+        untried.push_back(counted(report.idle_kinds.size(), "kind") +
+                          " of faults that are on, but did not occur; see --verbose");
+    } else if (!report.idle_kinds.empty()) {
         untried.push_back("faults that did not occur: " + joined(report.idle_kinds));
+    }
     if (report.kinds_off.size() > named_kinds_max) {
         untried.emplace_back("other kinds of faults, which --kinds switches on");
     } else if (!report.kinds_off.empty()) {

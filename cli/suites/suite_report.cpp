@@ -35,6 +35,7 @@ struct failure_row {
     bool was_stored = false;
     std::optional<std::string> replay;
     std::optional<std::string> page;
+    std::string explain;  ///< a line, if it has an id
 };
 PARTITA_PARTIAL_MESSAGE(failure_row, status, because, condition, delay_min_us, sleep_us,
                         other_tests, on_linux, violation, schedule, id, was_stored, replay, page)
@@ -71,20 +72,23 @@ failure_row row_of_failure(const suite_report& report, const listed_test& test,
     const std::string condition = condition_of(found);
     const std::vector<std::string> others =
         company_in(found.schedule).value_or(test_company{}).others;
-    return {.status = found.status,
-            .because = reason_of(found),
-            .condition = only_if(!condition.empty(), condition),
-            .delay_min_us = only_if(!condition.empty(), microseconds_in(found.delay_min)),
-            .sleep_us = only_if(found.sleep.has_value(),
-                                microseconds_in(found.sleep.value_or(duration{0}))),
-            .other_tests = only_if(!others.empty(), others),
-            .on_linux = own_command_of(test, found),
-            .violation = found.report.violation.value(),
-            .schedule = only_if(!found.schedule.application.name.empty(), found.schedule),
-            .id = only_if(!entry.id.empty(), entry.id),
-            .was_stored = !found.stored_id.empty(),
-            .replay = replay_command(report, entry),
-            .page = only_if(!entry.page.empty(), entry.page)};
+    return {
+        .status = found.status,
+        .because = reason_of(found),
+        .condition = only_if(!condition.empty(), condition),
+        .delay_min_us = only_if(!condition.empty(), microseconds_in(found.delay_min)),
+        .sleep_us =
+            only_if(found.sleep.has_value(), microseconds_in(found.sleep.value_or(duration{0}))),
+        .other_tests = only_if(!others.empty(), others),
+        .on_linux = own_command_of(test, found),
+        .violation = found.report.violation.value(),
+        .schedule = only_if(!found.schedule.application.name.empty(), found.schedule),
+        .id = only_if(!entry.id.empty(), entry.id),
+        .was_stored = !found.stored_id.empty(),
+        .replay = replay_command(report, entry),
+        .page = only_if(!entry.page.empty(), entry.page),
+        .explain =
+            entry.id.empty() ? "" : explain_line(report.invocation, entry.id, report.args.corpus)};
 }
 
 /// The tests that the program has reported as failed, or else the whole.
@@ -180,7 +184,7 @@ std::vector<std::string> untried_in(const suite_report& report) {
     std::vector<std::string> lines = shortfalls_in(report);
     if (std::ranges::any_of(
             tests, [](const listed_test& it) { return !it.body.empty() && !it.is_body_guessed; }))
-        lines.emplace_back("stalls before a test's body");
+        lines.emplace_back("stalls before a test's own code begins");
     std::set<std::string> together;
     for (std::size_t index = 0; index < tests.size(); ++index) {
         const listed_test& test = tests[index];
@@ -260,7 +264,7 @@ std::string stable_text(const suite_report& report) {
 std::string together_text(const suite_totals& totals) {
     if (totals.groups == 0) return "";
     std::vector<std::string> parts{"as your command runs them"};
-    if (totals.orders != 0) parts.push_back("in " + counted(totals.orders, "drawn order"));
+    if (totals.orders != 0) parts.push_back("in " + counted(totals.orders, "random order"));
     if (totals.overlap_trials != 0)
         parts.push_back("at the same time in " + counted(totals.overlap_trials, "trial"));
     return wrapped("together: the tests also ran " + joined(parts));
@@ -281,6 +285,7 @@ std::string failure_text(const failure_row& row) {
     text += wrapped("    because: " + legible(row.because), indent);
     if (row.on_linux) text += "    on Linux: " + legible(*row.on_linux) + "\n";
     if (row.page) text += "    page: " + legible(*row.page) + "\n";
+    if (!row.explain.empty()) text += "    " + row.explain;
     if (row.replay) text += "    replay: " + *row.replay + "\n";
     return text;
 }

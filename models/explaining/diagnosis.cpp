@@ -107,7 +107,7 @@ void add_neighbour(diagnosis& why, neighbour_run each, const outcome& result) {
         return std::ranges::count(unmet, to_text(it)) != 0;
     };
     if (std::erase_if(each.schedule.deviations, is_unmet) != 0)
-        each.text += " That run does not reach " + counted(unmet.size(), "other deviation") + ".";
+        each.text += " That run then lacks " + counted(unmet.size(), "other fault") + " too.";
     why.neighbours.push_back(std::move(each));
 }
 

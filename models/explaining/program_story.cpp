@@ -202,7 +202,9 @@ class event_selector {
                                              (is_active || !ends_by_itself)) ||
                 !is_end)
                 weights_[each.number] = is_end ? weight_near_fault : weight_of_fault;
-            if (each.restarts_at_once || each.reason == "stall") weights_[each.number] = 0;
+            // The paragraphs cite a power loss by its first event, which then stands for both.
+            const bool is_joined_restart = each.kind == restart && !each.clause.empty();
+            if (is_joined_restart || each.reason == "stall") weights_[each.number] = 0;
             if (is_effect || each.subject)
                 weigh_surroundings(each, each.subject.value_or(each.column));
         }
@@ -376,6 +378,7 @@ std::vector<std::string> unsynced_paragraphs(const outcome& result, const name_m
 }
 
 std::string story_sentence(const timeline& run, const timeline_event& event) {
+    if (event.restarts_at_once) return event.sentence() + " and restarts";
     if (!is_request(event)) return event.clause.empty() ? event.sentence() : event.clause;
     const char* const fate = event.kind == event_kind::drop ? " LOST: "
                              : event.arrow == "late"        ? " LATE: "
@@ -513,9 +516,12 @@ std::string format_story(const timeline& run, const program_story& story, std::s
             continue;
         }
         const timeline_event& event = run[row.event];
-        add((event.named   ? "> "
-             : event.fault ? "! "
-                           : "  ") +
+        // The note that follows a stall stands for it.
+        const bool is_stall =
+            row.event > 1 && run[row.event - 1].reason == "stall" && event.kind == event_kind::note;
+        add((event.named               ? "> "
+             : event.fault || is_stall ? "! "
+                                       : "  ") +
                 padded(std::to_string(row.event), number_width),
             row.time, row.text + (event.site.empty() ? "" : " (" + event.site + ")"));
     }

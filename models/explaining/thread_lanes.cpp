@@ -41,7 +41,7 @@ std::string calls_text(const recorded_turn& turn) {
     const auto text_of = [](const auto& it) {
         return it.first + (it.second == 1 ? "" : " (" + grouped(it.second) + ")");
     };
-    return joined_names(shown, text_of) + (turn.calls.size() > calls_max ? ", ..." : "");
+    return joined_names(shown, text_of) + (turn.calls.size() > calls_max ? " and others" : "");
 }
 
 /// For each of the first stalls: the turn before it, the first and last ones during it, and the
@@ -70,7 +70,7 @@ thread_lanes lanes_of(std::string node, const std::vector<recorded_turn>& turns)
     std::size_t next = 0;
     for (const std::size_t index : turns_around_stalls(turns)) {
         if (!lanes.turns.empty() && index != next)
-            lanes.turns.push_back({turns[next].turn.time_ns, 0, "..."});
+            lanes.turns.push_back({turns[next].turn.time_ns, 0, "(some turns are left out)"});
         lanes.turns.push_back(turns[index].turn);
         if (!lanes.turns.back().is_stall) lanes.turns.back().text = calls_text(turns[index]);
         next = index + 1;
@@ -91,8 +91,13 @@ std::vector<std::string> cell_lines(const std::string& text, std::size_t width) 
     return lines;
 }
 
-/// `thread 2 stalls for 1ms in sell (shop.c:12)`. Nothing if the trial has no such stall.
-std::optional<std::string> stall_in_words(const application& app, const schedule& input,
+struct stall_words {
+    std::string text;              ///< `thread 2 stalls for 1ms in sell (shop.c:12)`
+    bool is_from_runtime = false;  ///< it names a goroutine or the like, and its own code
+};
+
+/// Nothing if the trial has no such stall.
+std::optional<stall_words> stall_in_words(const application& app, const schedule& input,
                                           const trace& events, const deviation& stall,
                                           const isolation_options& isolation) {
     const thread_site site = thread_site_of(stall.site.parts()).value();
@@ -103,8 +108,9 @@ std::optional<std::string> stall_in_words(const application& app, const schedule
         if (!step || step->stall == duration{0} || each.node.name() != site.node) continue;
         ++stalls;
         if (step->thread != site.thread || step->stall != length) continue;
-        return stalled_stack(app, input, stalls, isolation)
-            .value_or("thread " + std::to_string(step->thread) + " " + legible(step->text));
+        if (auto stack = stalled_stack(app, input, stalls, isolation))
+            return stall_words{std::move(*stack), true};
+        return stall_words{"thread " + std::to_string(step->thread) + " " + legible(step->text)};
     }
     return std::nullopt;
 }
@@ -122,12 +128,13 @@ std::vector<std::string> changed_order_paragraphs(const application& app, const 
         const auto overtaking =
             stall_in_words(app, each.restored, result.trace, each.overtaking, isolation);
         if (!late || !overtaking) continue;
-        paragraphs.push_back(
+        std::string text =
             "The order of two operations has changed. One comes too late: the trial fails if " +
-            *late +
-            ", the last place where that stall works. The other overtakes it: the failure "
-            "disappears if " +
-            *overtaking + ".");
+            late->text + ", but not if that stall begins a little later.";
+        // Otherwise the second stall is in the runtime's own code, which would mislead.
+        if (overtaking->is_from_runtime || !late->is_from_runtime)
+            text += " The other overtakes it: the failure disappears if " + overtaking->text + ".";
+        paragraphs.push_back(std::move(text));
     }
     return paragraphs;
 }

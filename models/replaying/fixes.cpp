@@ -30,15 +30,15 @@ void judge_neighbours(const violation& stored,
                 ? excuses.grant(excuse::other_neighbour, each.first)
                 : has_entry(problem) && excuses.grant(excuse::known_neighbour, each.first);
         if (!is_excused)
-            return replace_with(
-                each, "chose a neighbouring schedule: the stored one no longer fails", replay);
+            return replace_with(each, "chose a similar schedule: the stored one no longer fails",
+                                replay);
     }
     if (replay.overlapping == 0 ||
         excuses.grant(excuse::overlapping_neighbour, replay.replayed, replay.overlapping))
         return;
     replay.report.verdict = verdict::inconclusive;
     replay.report.violation = bound_violation(
-        "overlapping faults", "the schedule holds, but neighbours whose faults overlap fail");
+        "overlapping faults", "the schedule holds, but similar ones whose faults overlap fail");
 }
 
 void judge_whole_test(const violation& stored, const whole_test& whole, const entry_test& has_entry,

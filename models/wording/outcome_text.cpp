@@ -341,6 +341,8 @@ std::string table_of(const application& application, const schedule& input, cons
         options.describe =
             [&, own = options.describe](const traced_event& event) -> std::optional<std::string> {
             if (event.kind == event_kind::disk && own) return own(event);
+            if (event.kind == event_kind::fault)
+                return legible(fault_text(application, result.trace.text(event)));
             const std::span<const request_part> parts = requests.in(event);
             if (!parts.empty()) return packet_text(event, parts);
             if (event.type == nullptr) return std::nullopt;

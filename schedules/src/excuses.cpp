@@ -87,15 +87,15 @@ constexpr std::array all_excuses{
     excuse_row{excuse::clock_offset, "clock-offset", "the clocks of the nodes were set apart",
                "--set clocks=equal"},
     excuse_row{excuse::known_neighbour, "known-neighbour",
-               "a neighbour had the failure of another counterexample", ""},
-    excuse_row{excuse::other_neighbour, "other-neighbour", "a neighbour violated another property",
-               ""},
+               "a similar schedule had the failure of another counterexample", ""},
+    excuse_row{excuse::other_neighbour, "other-neighbour",
+               "a similar schedule violated another property", ""},
     excuse_row{excuse::overlapping_neighbour, "overlapping-neighbour",
-               "a neighbour failed only because its faults overlapped", ""},
-    excuse_row{excuse::neighbour_delay, "neighbour-delay", "the neighbours had only short stalls",
-               "--set delay-max=off"},
-    excuse_row{excuse::baseline, "baseline", "a failure was in the baseline",
-               "leave out --baseline"},
+               "a similar schedule failed only because its faults overlapped", ""},
+    excuse_row{excuse::neighbour_delay, "neighbour-delay",
+               "similar schedules had only short stalls", "--set delay-max=off"},
+    excuse_row{excuse::baseline, "baseline", "a failure was in {}",
+               "leave out --baseline or --base"},
 };
 
 constexpr bool has_order_of_enumerators() {

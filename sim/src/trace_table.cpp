@@ -210,6 +210,7 @@ class row_maker {
     [[nodiscard]] std::string name_of(node_id id) const { return shown_name(options_, id.name()); }
     [[nodiscard]] std::string fault_of(const traced_event& event) const {
         if (options_.host_names.empty()) return words_of(event);
+        if (auto text = options_.describe ? options_.describe(event) : std::nullopt) return *text;
         const auto name = [this](const std::string& word) { return shown_name(options_, word); };
         return joined_names(words_in(words_of(event)), name, " ");
     }

@@ -204,7 +204,7 @@ TEST(program, explore_with_a_seed_repeats_and_shrinks_its_finding) {
     const auto once = here.call(words(line));
     EXPECT_EQ(once.code, 1) << once;
     EXPECT_TRUE(once.out.starts_with("seed: 1\nverdict: violated\n")) << once;
-    EXPECT_TRUE(contains(once.out, "shrunk to 1 in ")) << once;
+    EXPECT_TRUE(contains(once.out, ", shrunk ")) << once;
     EXPECT_TRUE(last_line(once.out).starts_with("replay: partita replay ")) << once;
     EXPECT_EQ(here.call(words(line)).out, once.out);
     const json all = here.call(words("corpus list --json")).json();

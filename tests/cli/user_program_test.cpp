@@ -317,7 +317,7 @@ TEST(user_program, a_bug_hidden_by_an_added_message_is_not_reported_as_fixed) {
     const auto fixed = call(here, pings<early_pinger>(always), "regress");
     EXPECT_EQ(fixed.code, 0) << fixed;
     EXPECT_TRUE(contains(fixed.out, "trace changed, fixed")) << fixed;
-    EXPECT_TRUE(contains(fixed.out, "tried 1 neighbouring schedule:")) << fixed;
+    EXPECT_TRUE(contains(fixed.out, "tried 1 similar schedule:")) << fixed;
 }
 
 TEST(user_program, a_replay_checks_all_properties_and_needs_the_stored_one) {

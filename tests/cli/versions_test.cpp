@@ -33,7 +33,7 @@ TEST_F(versions, regress_reports_the_result_of_each_program) {
     EXPECT_EQ(run.code, 1) << run;
     EXPECT_TRUE(contains(run.out, "./v1  " + id + "  exact, reproduces  kept: ok but not kept\n"))
         << run;
-    EXPECT_TRUE(contains(run.out, "./v3  " + id + "  trace changed, fixed  kept: ")) << run;
+    EXPECT_TRUE(contains(run.out, "./v3  " + id + "  trace changed, fixed  (was kept: ")) << run;
     EXPECT_TRUE(contains(run.out, "./v5  " + id + "  stale  kept: ")) << run;
     EXPECT_TRUE(contains(run.out, "has no command 'keep'")) << run;
     EXPECT_TRUE(contains(run.out, "3 replays: 1 reproduces, 1 fixed, 1 stale\n")) << run;

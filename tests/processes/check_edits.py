@@ -86,9 +86,9 @@ class Neighbours(EditCase):
         self.store_at_edge()
         name = self.regress("fix 1", *FEW, code=0)["name"]
         self.assertEqual(self.partita("regress", *FEW).splitlines()[:3], [
-            f"{name}  trace changed, fixed  history: lost element",
+            f"{name}  trace changed, fixed  (was history: lost element)",
             "    the file edit is not as it was when the counterexample was stored",
-            "    tried 12 neighbouring schedules: the failure does not occur"])
+            "    tried 12 similar schedules: the failure does not occur"])
 
     def test_a_fix_may_remove_the_site_of_a_fault(self) -> None:
         self.store("early-ack", "restart n1 at timer program_timeout #1", command=("corpus", "add"),

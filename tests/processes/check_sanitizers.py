@@ -78,7 +78,7 @@ class Findings:
                    "caused by free in release (a.c:4), called by main (a.c:10)")
         text = self.text("explore", "--", "./a", code=1)
         self.assertIn(finding, text)
-        self.assertRegex(text, r"shrunk to 1 .* stall program")
+        self.assertRegex(text, r"(found with 1 fault,|shrunk to 1) .* stall program")
         replay = text.partition("replay: partita ")[2].split()[:2]
         self.assertIn(finding, self.text(*replay, code=1))
 

@@ -73,7 +73,9 @@ std::string action_text(const disk_call& call) {
 
 std::string function_text(const file_log& log, const disk_call& call) {
     if (!call.origin || log.stacks[call.origin->stack].empty()) return "";
-    return " in " + legible(log.stacks[call.origin->stack].front());
+    const std::string& function = log.stacks[call.origin->stack].front();
+    // Without symbols, a frame has only the name of its file.
+    return function == call.origin->program ? "" : " in " + legible(function);
 }
 
 std::string caller_text(const file_log& log, const disk_call& call, std::size_t frames_max) {

@@ -169,13 +169,11 @@ std::string call_text(const cluster_layout& cluster, const logged_call& call) {
 
 std::string allow_hint(const cluster_layout& cluster, call_check check, const logged_call& call) {
     const std::string name(call_check_names.at(static_cast<std::size_t>(check)));
-    return ". If that is intended, add the line `allow: " +
-           shell_line({name, "from", cluster.name_of(call.caller), "to",
-                       cluster.name_of(call.callee), with_stars(call.name)}) +
-           "`" +
-           (cluster.host_of(call.caller).program.container
-                ? "; in a Compose file, `allow` is one list"
-                : "");
+    const std::string rule = shell_line({name, "from", cluster.name_of(call.caller), "to",
+                                         cluster.name_of(call.callee), with_stars(call.name)});
+    if (cluster.host_of(call.caller).program.container)
+        return ". If that is intended, add `" + rule + "` to the list `allow`";
+    return ". If that is intended, add the line `allow: " + rule + "`";
 }
 
 }  // namespace partita::detail
