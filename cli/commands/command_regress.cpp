@@ -16,10 +16,12 @@
 #include <models/replaying/files.hpp>
 #include <models/replaying/replaying.hpp>
 #include <models/wording/outcome_text.hpp>
+#include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/violation_kinds.hpp>
 #include <partita/workers/interruptions.hpp>
+#include "base_failures.hpp"
 #include "commands.hpp"
 #include "other_programs.hpp"
 #include "parallel_replays.hpp"
@@ -33,6 +35,7 @@ struct regress_arguments {
     std::vector<std::string> set;
     std::optional<std::string> directory;
     std::optional<std::string> corpus;
+    std::optional<std::string> base;
     std::optional<std::string> junit;
     std::optional<std::size_t> neighbours_max;
     std::optional<std::size_t> jobs;
@@ -47,7 +50,11 @@ struct regression {
     std::string program{};  ///< the replaying program; empty for this one
     replayed replay{};
     double seconds = 0;
-    std::string page{};  ///< see publish_failure()
+    std::string page{};             ///< see publish_failure()
+    std::optional<bool> in_base{};  ///< set by --base if the replay fails
+
+    /// Whether it fails, but does not count, because the base has that failure too.
+    [[nodiscard]] bool is_old() const { return in_base.value_or(false); }
 };
 
 std::string line_of(const regression& regression) {
@@ -57,7 +64,19 @@ std::string line_of(const regression& regression) {
     if (regression.replay.reproduces() && !regression.replay.fails_differently && found &&
         found->status == counterexample_status::fixed)
         line += " again";
-    if (found) line += "  " + found->violation.property + ": " + found->violation.kind;
+    if (regression.in_base) line += regression.is_old() ? ", as in the base" : ", NEW";
+    if (found) {
+        const std::string stored = found->violation.property + ": " + found->violation.kind;
+        line += regression.replay.reproduces() ? "  " + stored : "  (was " + stored + ")";
+    }
+    // The log of a pull request must show what is old and what is new without a further command.
+    if (regression.in_base && !regression.replay.fails_differently) {
+        line += "\n" +
+                wrapped("    because: " +
+                            legible(regression.replay.outcome.report.violation.value().explanation),
+                        8);
+        line.pop_back();
+    }
     for (const std::string& each : regression.replay.notices) line += "\n    " + each;
     if (!found && exit_code_of(regression.replay) == exit_code::holds)
         line += "\n    only this schedule was tried: the file stores no failure to look for";
@@ -75,10 +94,12 @@ struct regression_report : replay_fields {
     std::string application = entry.input.schedule.application.name;
     counterexample_status status = status_of(entry.replay);
     bool fails_differently = entry.replay.fails_differently;
+    std::optional<bool> in_base = entry.in_base;
 };
 PARTITA_PARTIAL_MESSAGE(regression_report, program, id, name, application, replay, edits,
                         trace_changed, neighbours, undecided, overlapping, verdict, violation,
-                        status, fails_differently, nearby_violation, nearby_failing, excuses)
+                        status, fails_differently, nearby_violation, nearby_failing, excuses,
+                        in_base)
 
 std::string replay_line(session invocation, const regression& regression,
                         const std::string& corpus_file) {
@@ -101,13 +122,15 @@ junit_case test_case_of(const session& invocation, const regression& regression,
         entry.outcome = junit_case::result::skipped;
         entry.message = "stale: " + joined(regression.replay.outcome.edits);
     } else if (regression.replay.outcome.report.verdict != verdict::holds) {
-        entry.outcome = junit_case::result::failed;
+        entry.outcome =
+            regression.is_old() ? junit_case::result::skipped : junit_case::result::failed;
         const auto& problem = regression.replay.outcome.report.violation;
         entry.message = problem ? problem->property + ": " + problem->kind : "inconclusive";
         if (regression.replay.fails_differently) entry.message.insert(0, "fails differently: ");
+        if (regression.is_old()) entry.message.insert(0, "as in the base: ");
         entry.details = (problem ? problem->explanation + "\n" : "") +
-                        to_text(regression.replay.outcome.replayed) + regression.page +
-                        replay_line(invocation, regression, corpus_file);
+                        schedule_text(regression.replay, regression.replay.outcome.replayed) +
+                        regression.page + replay_line(invocation, regression, corpus_file);
     }
     return entry;
 }
@@ -198,12 +221,61 @@ std::vector<regression> replay_all_in(const session& invocation,
     return skipped;
 }
 
-int entry_code(const regression& entry) { return exit_code_of(entry.replay); }
+/// An old failure has taken the place of the stored one, and must not hide that the stored one is
+/// back or has lost its check. So this replays the entry again, and looks only for its own failure.
+void replay_without_old_failure(const session& invocation, const regress_arguments& args,
+                                regression& entry) {
+    const std::string old = legible(entry.replay.outcome.report.violation.value().explanation);
+    entry.replay = replay_past_other_failures(invocation, entry.input, isolation_of(args.workers),
+                                              args.neighbours_max);
+    entry.replay.notices.push_back("a trial had a failure that the base has too: " + old);
+    entry.in_base.reset();
+    entry.page.clear();
+}
+
+/// Sets `in_base` for each failing entry that lacks it.
+void mark_old_failures(const session& invocation, const base_options& base,
+                       std::vector<regression>& all) {
+    const auto is_open = [](const regression& it) { return it.replay.reproduces() && !it.in_base; };
+    std::vector<present_failure> failures;
+    for (const regression& each : all) {
+        if (is_open(each)) failures.push_back({each.input, each.replay});
+    }
+    const std::vector<bool> is_old = occur_in_base(invocation, failures, base);
+    std::size_t index = 0;
+    for (regression& each : all) {
+        if (is_open(each)) each.in_base = is_old[index++];
+    }
+}
+
+void compare_with_base(const session& invocation, const regress_arguments& args,
+                       std::vector<regression>& all) try {
+    base_options base{args.base.value(), args.corpus.value_or(corpus_usual), {}};
+    if (args.neighbours_max)
+        base.arguments.push_back("--neighbours=" + std::to_string(*args.neighbours_max));
+    if (args.jobs) base.arguments.push_back("--jobs=" + std::to_string(*args.jobs));
+    mark_old_failures(invocation, base, all);
+    for (regression& each : all) {
+        if (!each.is_old()) continue;
+        const schedule failing = each.replay.outcome.replayed;
+        if (each.replay.fails_differently) replay_without_old_failure(invocation, args, each);
+        each.replay.excuses.add(excused_trials{excuse::baseline, {"the base too"}, 1, failing});
+    }
+    mark_old_failures(invocation, base, all);  // those that had been hidden
+} catch (const interrupted&) {
+    // The failures that have not been compared count.
+}
+
+int entry_code(const regression& entry) {
+    return entry.is_old() ? exit_code::holds : exit_code_of(entry.replay);
+}
 
 /// `unreplayed` counts the entries that are damaged.
 conclusion conclusion_of(const std::vector<regression>& all, std::size_t unreplayed = 0) {
     search_facts facts{.inconclusive = unreplayed};
-    for (const regression& each : all) facts.add(facts_of(each.replay));
+    for (const regression& each : all) {
+        if (!each.is_old()) facts.add(facts_of(each.replay));
+    }
     return conclude(facts);
 }
 
@@ -218,14 +290,17 @@ void print_text(const session& invocation, const std::vector<regression>& all,
     print(format_excuses(excuse_reports(excuses)));
     const auto others =
         std::ranges::count_if(all, &replayed::fails_differently, &regression::replay);
+    const auto old = std::ranges::count_if(all, &regression::is_old);
     const auto same = std::ranges::count(all, exit_code::violated, entry_code) - others;
     const auto stale = std::ranges::count_if(all, &replayed::is_stale, &regression::replay);
     std::string failing = std::to_string(same) + (same == 1 ? " reproduces, " : " reproduce, ");
     if (others != 0)
         failing += std::to_string(others) + (others == 1 ? " fails" : " fail") + " differently, ";
+    if (old != 0) failing += std::to_string(old) + " as in the base, ";
     print(counted(all.size(), all.empty() || all[0].program.empty() ? "counterexample" : "replay") +
-          ": " + failing + std::to_string(std::ranges::count(all, exit_code::holds, entry_code)) +
-          " fixed, " + std::to_string(stale) + " stale\n");
+          ": " + failing +
+          std::to_string(std::ranges::count(all, exit_code::holds, entry_code) - old) + " fixed, " +
+          std::to_string(stale) + " stale\n");
     if (stale != 0)
         print("if a stale one is fixed, remove it, or edit its file and delete the # lines\n");
     if (const int code = exit_code_of(conclusion_of(all).verdict); code != exit_code::holds)
@@ -282,6 +357,10 @@ int regress(const session& invocation, const regress_arguments& args) {
         throw failure("--neighbours, --programs: expected one of the two");
     if (args.jobs && !args.programs.empty())
         throw failure("--jobs, --programs: expected one of the two");
+    if (args.base && !args.programs.empty())
+        throw failure("--base, --programs: expected one of the two");
+    if (args.base && !args.set.empty()) throw failure("--base, --set: expected one of the two");
+    if (args.base) check_base(*args.base);
     const std::string corpus_file = args.corpus.value_or(corpus_usual);
     if (args.junit) {
         check_distinct(*args.junit, corpus_file);
@@ -309,6 +388,7 @@ int regress(const session& invocation, const regress_arguments& args) {
     const std::vector<regression> skipped = uses_programs
                                                 ? replay_all_in(invocation, args.programs, all)
                                                 : replay_all(invocation, all, args);
+    if (args.base) compare_with_base(invocation, args, all);
     if (args.junit) write_result(*args.junit, junit_of(invocation, all, skipped, corpus_file));
     if (args.json) {
         std::vector<regression_report> reports;
@@ -352,11 +432,14 @@ void add_regress(declaration& parser, session& invocation) {
     command.path({"--from", "DIR", "Exported files instead of a corpus"}, args.directory);
     command.word({"--corpus", "FILE", "The store of counterexamples (default: partita.db)"},
                  args.corpus);
+    command.path(
+        {"--base", "DIR", "A built checkout of the base commit; its failures do not count"},
+        args.base);
     command.words({"--set", "NAME=VALUE",
                    "A parameter for each replay, such as one that turns an excuse off"},
                   args.set);
     command.output({"--junit", "FILE", "Also write a JUnit report"}, args.junit);
-    command.number({"--neighbours", "N", "Nearby times and events to try if a trace has changed"},
+    command.number({"--neighbours", "N", "Similar schedules to try if a trace has changed"},
                    {1, UINT32_MAX}, args.neighbours_max);
     command.number({"--jobs", "J", "Replays at a time, 1 to 256 (default: one per processor)"},
                    {1, jobs_limit}, args.jobs);

@@ -26,6 +26,15 @@ bool is_set_in(const json_reader& entry, std::string_view key) {
     return flag != nullptr && *flag;
 }
 
+/// Leaves out the line numbers, which are valid only for the other build.
+std::optional<failure_identity> identity_in(const json_reader& problem) {
+    if (!problem.has("identity") || problem["identity"].is_null()) return std::nullopt;
+    const json_reader identity = problem["identity"];
+    return failure_identity{
+        .text = identity["text"].text(),
+        .statements = identity.has("statements") ? identity["statements"].text() : ""};
+}
+
 replayed answer_in(const json_reader& entry) {
     replayed result;
     result.outcome.fit = fit_in(entry["replay"]);
@@ -42,7 +51,9 @@ replayed answer_in(const json_reader& entry) {
     if (entry.has("nearby_violation"))
         result.outcome.nearby_violation = violation_in(entry["nearby_violation"]);
     result.outcome.report.verdict = verdict_in(entry["verdict"]);
-    result.outcome.report.violation = violation_in(entry["violation"]);
+    std::optional<violation>& problem = result.outcome.report.violation;
+    problem = violation_in(entry["violation"]);
+    if (problem) problem->identity = identity_in(entry["violation"]);
     return result;
 }
 
@@ -58,7 +69,8 @@ std::string output_of(const std::string& command) {
 }  // namespace
 
 std::vector<replayed> replay_in(const session& invocation, const std::string& program,
-                                const std::vector<stored_schedule>& inputs) {
+                                const std::vector<stored_schedule>& inputs,
+                                const std::vector<std::string>& options) {
     if (interruptions::came() != 0) throw interrupted{};
     const temporary_directory scratch;
     std::vector<std::string> files;
@@ -72,9 +84,11 @@ std::vector<replayed> replay_in(const session& invocation, const std::string& pr
         write_file(files.back(), input.finding ? to_text(*input.finding) : input.text);
     }
     const std::string errors = scratch.path() / "errors";
-    const std::string output = output_of(
-        shell_line({as_operand(program), "regress", "--json", "--from", scratch.path().string()}) +
-        " </dev/null 2>" + shell_line({errors}));
+    std::vector<std::string> words{as_operand(program), "regress", "--json", "--from",
+                                   scratch.path().string()};
+    words.insert(words.end(), options.begin(), options.end());
+    const std::string output =
+        output_of(shell_line(words) + " </dev/null 2>" + shell_line({errors}));
     if (interruptions::came() != 0) throw interrupted{};
     auto answers = read_json(output, program, {}, [](const json_reader& all) {
         std::vector<replayed> replays;

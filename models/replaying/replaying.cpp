@@ -96,7 +96,16 @@ replayed after_one_trial(const stored_schedule& input, const std::optional<std::
 struct replay_depth {
     std::optional<std::size_t> neighbours_max{};
     bool judges_fix = true;
+    bool passes_other_failures = false;
 };
+
+/// With longer stalls in its neighbours, a correct program would miss its timeouts.
+void excuse_short_stalls(replayed& result) {
+    const schedule& tried = result.outcome.replayed;
+    if (result.outcome.neighbours != 0 && stall_count(tried) != 0 &&
+        delay_threshold_of(result.app.value(), tried.application))
+        result.excuses.grant(excuse::neighbour_delay, tried, result.outcome.neighbours);
+}
 
 /// Runs the replay from its first trial on, and then asks whether it shows a fix.
 assertion_counts search_for_failure(const catalog& systems, const stored_schedule& input,
@@ -115,9 +124,9 @@ assertion_counts search_for_failure(const catalog& systems, const stored_schedul
         depth.neighbours_max = 0;
 
     process_runner trials(app, {}, isolation);
-    failure_replay replay =
-        replay_failure(app, failure_of(app, finding, input.schedule), trials,
-                       {depth.neighbours_max, traced_in(trials), first, trials.ahead()});
+    failure_replay replay = replay_failure(app, failure_of(app, finding, input.schedule), trials,
+                                           {depth.neighbours_max, traced_in(trials), first,
+                                            trials.ahead(), depth.passes_other_failures});
     result.outcome = std::move(replay.result);
     result.excuses = std::move(replay.excuses);
     if (!fails_as_stored(result, finding))
@@ -141,11 +150,7 @@ assertion_counts search_for_failure(const catalog& systems, const stored_schedul
     if (!result.reproduces())
         judge_neighbours(finding.violation, replay.other_failures, has_entry, result.outcome,
                          result.excuses);
-    // With longer stalls, a correct program would miss its timeouts.
-    const schedule& tried = result.outcome.replayed;
-    if (!result.reproduces() && result.outcome.neighbours != 0 && stall_count(tried) != 0 &&
-        delay_threshold_of(app, tried.application))
-        result.excuses.grant(excuse::neighbour_delay, tried, result.outcome.neighbours);
+    if (!result.reproduces()) excuse_short_stalls(result);
     return std::move(replay.assertions);
 }
 
@@ -159,7 +164,8 @@ replayed replay_finding(const catalog& systems, stored_schedule& input,
         if (!is_file(each))
             return stale(input, escaped(each) + " is missing: run `partita test` here first");
         if (each.ends_with(".py")) continue;
-        input.notices.emplace_back("this runs the last build; `partita test` builds again");
+        input.notices.emplace_back(
+            "Note: these are the tests as `partita test` has last built them.");
         break;
     }
     restore_surroundings(*input.app, finding, input.schedule);
@@ -278,6 +284,18 @@ replayed replay_stored(const catalog& systems, stored_schedule input,
 replayed replay_alone(const catalog& systems, stored_schedule input,
                       const isolation_options& isolation) {
     return replay_finding(systems, input, isolation, {.judges_fix = false});
+}
+
+replayed replay_past_other_failures(const catalog& systems, stored_schedule input,
+                                    const isolation_options& isolation,
+                                    std::optional<std::size_t> neighbours_max) {
+    replayed result = replay_finding(
+        systems, input, isolation,
+        {.neighbours_max = neighbours_max, .judges_fix = false, .passes_other_failures = true});
+    result.outcome.nearby_violation.reset();
+    result.outcome.nearby_failing.reset();
+    if (!result.reproduces()) excuse_short_stalls(result);
+    return result;
 }
 
 counterexample_status status_of(const replayed& replayed) {

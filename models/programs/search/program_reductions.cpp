@@ -129,15 +129,12 @@ class program_reductions final : public reductions {
         if (stalls == 0) return true;
         const bool has_other_faults = stalls != fault_count(replay.replayed);
         work_budget part(budget.share(has_other_faults ? 2 : 1));
-        // An edit can change both the places and the message of a race that it does not fix. So any
-        // failure of this kind counts, and the replay then fails differently.
-        const violation of_same_kind{expected.property, expected.kind, expected.explanation};
         // A longer delay would make a fixed program miss its timeouts.
         const auto threshold = delay_threshold_of(app, replay.replayed.application);
         const duration delay_max =
             threshold ? std::max(delay_of(replay.replayed), threshold->length) : duration::max();
         nearby_stalls found =
-            search_stalls_within(part, replay.replayed, of_same_kind, trials, {}, delay_max);
+            search_stalls_within(part, replay.replayed, expected, trials, {}, delay_max);
         budget.charge(part);
         if (found.failing) {
             replay.fit = replay_fit::repaired;
@@ -152,7 +149,8 @@ class program_reductions final : public reductions {
         if (!has_other_faults && replay.fit == replay_fit::stale && found.has_places &&
             found.trials != 0 && replay.report.verdict == verdict::holds) {
             replay.fit = replay_fit::repaired;
-            replay.edits = {"moved the stalls within their functions (sites not met)"};
+            replay.edits = {
+                "moved the stalls within their functions, because the code has changed"};
         }
         return has_other_faults;
     }

@@ -34,6 +34,14 @@ void leave_out_unmet(replay_outcome& replay) {
     replay.replayed.deviations = std::move(met);
 }
 
+/// A trial that another failure has ended says as little as one whose faults did not happen.
+void treat_as_missed(replay_outcome& replay) {
+    replay.fit = replay_fit::stale;
+    replay.edits = {"another failure ends its trial first"};
+    replay.report.verdict = verdict::holds;
+    replay.report.violation.reset();
+}
+
 /// Replays one failure in the forms in which it may still fail: as stored, and then with each
 /// former default.
 class failure_search {
@@ -162,15 +170,26 @@ class failure_search {
         return result;
     }
 
+    /// An edit can change both the places and the message of a race that it does not fix. So any
+    /// failure of this kind counts, and the replay then fails differently.
+    [[nodiscard]] violation redrawn_failure() const {
+        const violation& stored = stored_.violation;
+        if (options_.passes_other_failures) return stored;
+        return {stored.property, stored.kind, stored.explanation};
+    }
+
     /// In another trace, a fault may miss the moment at which it does harm.
     void search_near(replay_outcome& result, work_budget& budget) {
+        if (options_.passes_other_failures && result.report.verdict == verdict::violated &&
+            !same_failure(result.report.violation.value(), stored_.violation))
+            treat_as_missed(result);
         const bool is_stale = result.fit == replay_fit::stale;
         const bool fails_differently = !is_stale && result.report.verdict == verdict::violated;
         if (!result.trace_changed) return;
         // The name and number of a request may now belong to another packet, which fails otherwise.
         if (fails_differently
                 ? !names_request(app_, result.replayed)
-                : !reductions_.redraw_faults(app_, result, stored_.violation, trials_, budget))
+                : !reductions_.redraw_faults(app_, result, redrawn_failure(), trials_, budget))
             return;
         const traced_trial traced = [this](const schedule& it) { return run_traced(it); };
         stored_failure moved = stored_;
@@ -186,7 +205,8 @@ class failure_search {
         const bool is_moved =
             is_stale && scope_.moves_among_events && result.report.verdict == verdict::holds;
         std::optional<nearby_schedule> edited = std::move(found.failing);
-        if (!edited) edited = std::move(found.failing_differently);
+        if (!edited && !options_.passes_other_failures)
+            edited = std::move(found.failing_differently);
         if (!edited && is_moved) edited = std::move(found.fitting);
         if (!edited) return;
         result.fit = replay_fit::repaired;

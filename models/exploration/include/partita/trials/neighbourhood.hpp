@@ -34,6 +34,8 @@ struct failure_replay_options {
     /// The report of the stored schedule with its sites, if the caller has run it.
     std::optional<trial_report> first{};
     trial_lookahead* traced_ahead = nullptr;  ///< of the workers that `traced` uses; may be null
+    /// Other failures are known, so a trial that has one has only missed the stored failure.
+    bool passes_other_failures = false;
 };
 
 struct failure_replay {

@@ -1,0 +1,152 @@
+"""Old and new failures: `check_base.py PARTITA BUGGY FIXED [TEST...]`.
+
+BUGGY and FIXED are the builds of support/tickets_program.cpp.
+"""
+import contextlib
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import unittest
+
+from cluster_case import ClusterCase, write
+
+BUGGY, FIXED = (os.path.abspath(sys.argv.pop(1)) for _ in range(2))
+FEW = "--neighbours=40"
+RACE = "{0} = {0} + 1;"
+ATOMIC = "{0}++;"
+
+
+def build(directory: str, visitors: str = ATOMIC, income: str = ATOMIC, *, first: str = "",
+          checks: tuple[str, ...] = ("visitors", "income")) -> None:
+    """`first` comes before both updates, and so moves their instructions."""
+    source = write(
+        f"{directory}/shop.c", "#include <assert.h>", "#include <pthread.h>",
+        "_Atomic int visitors, income, other;", "void *visit(void *unused) {", first,
+        visitors.format("visitors"), income.format("income"), "return 0; }",
+        "int main(void) { pthread_t thread;", "pthread_create(&thread, 0, visit, 0);",
+        "visit(0);", "pthread_join(thread, 0);", *(f"assert({it} == 2);" for it in checks), "}")
+    subprocess.run(["cc", "-g", "-pthread", os.path.basename(source), "-o", "shop"], cwd=directory,
+                   check=True)
+
+
+class BaseCase(ClusterCase):
+    def setUp(self) -> None:
+        super().setUp()
+        os.mkdir("base")
+        os.mkdir("head")
+        os.chdir("head")
+
+    def search(self, command: str = "./shop") -> None:
+        self.partita("explore", "--trials=60", "--keep-going", "--", command, code=1)
+
+    def compare(self, code: int) -> dict[str, bool]:
+        """Whether the base has each failure, by the first word of its assertion."""
+        entries = json.loads(self.partita("regress", "--base=../base", FEW, "--json", code=code))
+        return {it["violation"]["explanation"].split("`")[1].split()[0]: it["in_base"]
+                for it in entries if it["verdict"] == "violated"}
+
+
+class Programs(BaseCase):
+    def test_an_old_bug_whose_code_has_moved_does_not_count(self) -> None:
+        build("../base", RACE)
+        build(".", RACE, first="other += 5;")
+        self.search()
+        self.assertEqual(self.compare(0), {"visitors": True})
+        text = self.text("regress", "--base=../base", FEW, "--junit=a.xml")
+        self.assertIn("reproduces, as in the base", text)
+        self.assertIn("excused a failure was in the base too", text)
+        self.assertIn("0 reproduce, 1 as in the base, 0 fixed", text)
+        self.assertNotIn("<failure", pathlib.Path("a.xml").read_text())
+        self.partita("regress", FEW, code=1)
+
+    def test_an_old_bug_does_not_hide_a_new_one(self) -> None:
+        build("../base", RACE)
+        build(".", RACE, RACE)
+        self.search()
+        with contextlib.chdir("../base"):
+            self.search()
+        self.assertEqual(self.compare(1), {"visitors": True, "income": False})
+        self.assertIn("reproduces, NEW", self.text("regress", "--base=../base", FEW, code=1))
+
+    def test_an_absolute_path_leads_into_the_base(self) -> None:
+        build("../base")
+        build(".", RACE)
+        self.search(os.path.abspath("shop"))
+        self.assertEqual(self.compare(1), {"visitors": False})
+
+    def test_a_base_without_a_build_excuses_nothing(self) -> None:
+        build(".", RACE)
+        self.search()
+        self.assertEqual(self.compare(1), {"visitors": False})
+
+    def test_a_fixed_bug_that_returns_is_new_although_the_base_has_its_counterexample(self) -> None:
+        build(".", RACE)
+        self.search()
+        build("../base")
+        shutil.copy("partita.db", "../base")
+        self.assertEqual(self.compare(1), {"visitors": False})
+
+    def test_an_old_bug_does_not_hide_a_deleted_assertion(self) -> None:
+        build(".", RACE)
+        self.search()
+        build("../base", ATOMIC, RACE)
+        build(".", ATOMIC, RACE)
+        self.assertEqual(self.compare(0), {})
+        build(".", ATOMIC, RACE, checks=("income",))
+        self.assertIn("0 fixed, 1 stale", self.text("regress", "--base=../base", FEW, code=4))
+
+    def test_an_old_bug_does_not_hide_that_a_fixed_one_is_back(self) -> None:
+        build(".", ATOMIC, RACE)
+        self.search()
+        build("../base", RACE)
+        build(".", RACE, RACE, first="other += 5;")
+        self.assertEqual(self.compare(1), {"income": False})
+
+    def test_a_cluster_file_is_that_of_the_base(self) -> None:
+        build(".", RACE)
+        self.cluster("client: ./shop", "node idle: sleep infinity")
+        self.partita("explore", "a.cluster", "--kinds=stall", "--trials=300", code=1)
+        self.partita("corpus", "export", "--all", "--out=regressions")
+        shutil.copy("a.cluster", "../base")
+        for update, code in (ATOMIC, 1), (RACE, 0):
+            build("../base", update)
+            self.partita("regress", "--from=regressions", "--base=../base", FEW, code=code)
+        self.assertIn("1 of 1", self.text("corpus", "import", "regressions", "--corpus=new.db"))
+
+    def test_bad_input(self) -> None:
+        for words, reason in ((["--base=."], "another checkout"), (["--base=none"], "directory"),
+                              (["--base=../base", "--set=a=b"], "one of the two")):
+            self.assertIn(reason, self.text("regress", *words, code=2))
+
+
+class Actors(BaseCase):
+    def tickets(self, *words: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run(["./tickets", *words], capture_output=True, text=True)
+
+    def test_the_base_replays_with_its_own_build(self) -> None:
+        shutil.copy(BUGGY, "tickets")
+        self.assertEqual(self.tickets("explore", "tickets", "--seed=1").returncode, 1)
+        missing = self.tickets("regress", "--base=../base")
+        self.assertEqual(missing.returncode, 2)
+        self.assertIn("tickets is missing; build it first", missing.stderr)
+        for program, code in (BUGGY, 0), (FIXED, 1):
+            shutil.copy(program, "../base/tickets")
+            self.assertEqual(self.tickets("regress", "--base=../base").returncode, code)
+
+
+class Gate(BaseCase):
+    def test_a_stall_that_has_moved_within_its_function_is_no_new_bug(self) -> None:
+        write("a.campaign", "explore --trials 60 --keep-going -- ./shop")
+        build(".", RACE)
+        self.partita("campaign", "run", "a.campaign", "--out=old.db", code=1)
+        for income, code in (ATOMIC, 0), (RACE, 1):
+            build(".", RACE, income, first="other += 5;")
+            self.partita("campaign", "run", "a.campaign", f"--out={code}.db", code=1)
+            self.partita("campaign", "gate", f"{code}.db", "--baseline=old.db", code=code)
+
+
+if __name__ == "__main__":
+    unittest.main()
