@@ -9,11 +9,11 @@
 #include <models/replaying/replaying.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
+#include <partita/text/own_program.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/delays.hpp>
 #include <partita/trials/host_names.hpp>
 #include <partita/workers/interruptions.hpp>
-#include <partita/workers/own_program.hpp>
 
 #include <models/exhausting/exhaustion.hpp>
 #include <models/replaying/input_files.hpp>

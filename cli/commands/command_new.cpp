@@ -10,8 +10,8 @@
 #include <models/replaying/files.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
+#include <partita/text/own_program.hpp>
 #include <partita/text/quote.hpp>
-#include <partita/workers/own_program.hpp>
 
 #include "commands.hpp"
 #include "starter_files.hpp"
@@ -158,7 +158,8 @@ int create_project(const new_arguments& args) {
     if (!option) {
         print(
             "\nPartita's libraries were not found. Install them, or let CMake compile them: add\n"
-            "-DPARTITA_GIT_URL=URL, with the address of Partita's repository.\n");
+            "-DPARTITA_GIT_URL=URL, with the address of Partita's repository. That needs the\n"
+            "packages under \"From source\" in installing.md, and some minutes.\n");
     }
     return exit_code::holds;
 }

@@ -14,10 +14,10 @@
 #include <models/suites/group_search.hpp>
 #include <models/wording/failure.hpp>
 #include <partita/text/duration.hpp>
+#include <partita/text/own_program.hpp>
 #include <partita/text/shell_words.hpp>
 #include <partita/trials/violation_kinds.hpp>
 #include <partita/workers/interruptions.hpp>
-#include <partita/workers/own_program.hpp>
 #include <partita/workers/task_pool.hpp>
 
 namespace partita::engine {

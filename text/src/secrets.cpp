@@ -11,6 +11,7 @@
 #include <partita/text/hash.hpp>
 #include <partita/text/json.hpp>
 #include <partita/text/number.hpp>
+#include <partita/text/own_program.hpp>
 #include <partita/text/program_failure.hpp>
 
 namespace partita {
@@ -212,7 +213,7 @@ remembered_secrets& remembered() {
 /// The executable has all words that Partita prints by itself, such as `true` and `violated`.
 bool is_in_executable(std::string_view word) {
     constexpr std::size_t block_bytes = 1 << 20;
-    std::ifstream file("/proc/self/exe", std::ios::binary);
+    std::ifstream file(find_own_program().file, std::ios::binary);
     std::string block(block_bytes, '\0');
     std::string window;  // the last block, after the end of the one before it
     while (file.read(block.data(), std::ssize(block)).gcount() != 0) {

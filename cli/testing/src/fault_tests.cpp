@@ -14,8 +14,8 @@
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
+#include <partita/text/own_program.hpp>
 #include <partita/text/quote.hpp>
-#include <partita/workers/own_program.hpp>
 
 namespace partita {
 namespace cli {
@@ -60,7 +60,7 @@ std::string format_failure(const scripted_test& test, const schedule& failing,
     for (const operation& each : result.history)
         text += "    " + to_text(each.command) + " : " + each.shown + "\n";
     text += format_verdict(result.verdict, result.violation);
-    const std::string program = cli::find_own_program().name;
+    const std::string program = find_own_program().name;
     const std::string filter = "--gtest_filter=" + name.substr(0, name.rfind('/')) + "/undisturbed";
     const std::string faults = lines.empty() ? ""
                                              : with_variable + std::string("=") +

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include <partita/text/number.hpp>
+#include <partita/text/own_program.hpp>
 #include <partita/text/quote.hpp>
-#include <partita/workers/own_program.hpp>
 
 namespace partita::engine {
 namespace {

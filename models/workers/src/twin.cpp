@@ -15,11 +15,11 @@
 
 #include <partita/runtime/progress.hpp>
 #include <partita/text/number.hpp>
+#include <partita/text/own_program.hpp>
 #include <partita/trials/one_property.hpp>
 #include <partita/trials/violation_kinds.hpp>
 #include <partita/workers/interruptions.hpp>
 #include <partita/workers/messages.hpp>
-#include <partita/workers/own_program.hpp>
 #include <partita/workers/worker.hpp>
 
 extern char** environ;

@@ -1,4 +1,4 @@
-#include <partita/workers/own_program.hpp>
+#include <partita/text/own_program.hpp>
 
 #include <link.h>
 #include <sys/auxv.h>
@@ -7,7 +7,7 @@
 #include <span>
 #include <system_error>
 
-namespace partita::engine {
+namespace partita {
 namespace {
 
 /// Reads an entry of the auxiliary vector that is an address.
@@ -26,6 +26,11 @@ bool is_started_by_loader() {
 
 }  // namespace
 
+std::vector<std::string> own_program::command() const {
+    if (!is_started_by_loader) return {name};
+    return {std::filesystem::read_symlink("/proc/self/exe"), name};
+}
+
 own_program find_own_program() {
     if (is_started_by_loader()) {
         // The loader replaces this entry with its operand, which the launcher makes absolute.
@@ -37,4 +42,4 @@ own_program find_own_program() {
     return {.file = link, .name = std::filesystem::read_symlink(link, ignored)};
 }
 
-}  // namespace partita::engine
+}  // namespace partita

@@ -1,10 +1,10 @@
 #pragma once
 
 #include <filesystem>
+#include <string>
+#include <vector>
 
-#include <partita/workers/cli_names.hpp>
-
-namespace partita::engine {
+namespace partita {
 
 /// The executable file of this process.
 ///
@@ -17,8 +17,11 @@ struct own_program {
     std::filesystem::path name;
     /// If so, /proc/self/exe starts this program again only with `name` as its first operand.
     bool is_started_by_loader = false;
+
+    /// The words with which another process starts this program.
+    [[nodiscard]] std::vector<std::string> command() const;
 };
 
 [[nodiscard]] own_program find_own_program();
 
-}  // namespace partita::engine
+}  // namespace partita
