@@ -210,7 +210,7 @@ excuse_counts campaign_report::excuses() const {
         const auto [first, last] = baseline.equal_range(key_of(each.schedule, each.violation));
         if (fails(each) &&
             std::any_of(first, last, [&](const auto& it) { return is_known_as(each, it.second); }))
-            sum.add(excused_trials{excuse::baseline, {"the baseline"}, 1, each.schedule});
+            sum.add(excused_trials{excuse::baseline, {"baseline"}, 1, each.schedule});
     }
     return sum;
 }

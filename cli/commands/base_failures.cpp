@@ -6,7 +6,10 @@
 #include <cli/report/failure.hpp>
 #include <models/replaying/files.hpp>
 #include <models/suites/test_suite.hpp>
+#include <partita/text/own_program.hpp>
 #include <partita/text/program_failure.hpp>
+#include <partita/trials/causes.hpp>
+#include <partita/trials/supervision.hpp>
 #include "other_programs.hpp"
 
 namespace partita::cli {
@@ -26,60 +29,113 @@ bool is_of_actors(const session& invocation, stored_schedule input) {
 }
 
 /// Actors are compiled into this program, so only the base's own build of it has their old code.
-std::string program_for_base(const session& invocation,
-                             const std::vector<present_failure>& failures, const fs::path& base) {
-    const fs::path own = fs::read_symlink("/proc/self/exe");
+std::vector<std::string> command_for_base(const session& invocation,
+                                          const std::vector<present_failure>& failures,
+                                          const fs::path& base) {
+    const own_program own = find_own_program();
     const auto has_actors = [&](const present_failure& it) {
         return is_of_actors(invocation, it.input);
     };
-    if (std::ranges::none_of(failures, has_actors)) return own;
-    const std::optional<fs::path> path = within_checkout(own);
+    if (std::ranges::none_of(failures, has_actors)) return own.command();
+    const std::optional<fs::path> path = within_checkout(own.name);
     if (!path) {
-        throw failure("--base: the actors are part of " + own.string() +
+        throw failure("--base: the actors are part of " + own.name.string() +
                       "; expected that it is built below the working directory");
     }
     if (!is_file(base / *path))
         throw failure("--base: " + (base / *path).string() + " is missing; build it first");
-    return base / *path;
+    return {base / *path};
 }
 
-/// With an absolute path into this checkout, the base would run the changed code, and each failure
-/// would look old.
-stored_schedule as_input_of_base(const session& invocation, const stored_schedule& original,
-                                 const fs::path& base) {
-    stored_schedule input = moved_to(invocation, original, {}).value_or(original);
-    if (!input.finding) return input;
-    const std::string here = fs::current_path().string() + "/";
-    const std::string there = base.string() + "/";
-    schedule moved = input.finding->schedule;
-    for (auto& [name, value] : moved.application.parameters) {
-        if (value + "/" == here) value = base.string();
-        for (std::size_t offset = value.find(here); offset != std::string::npos;
-             offset = value.find(here, offset + there.size()))
-            value.replace(offset, here.size(), there);
+struct checkouts {
+    std::string changed;
+    std::string base;
+};
+
+void move_paths(std::string& text, const checkouts& paths) {
+    if (text == paths.changed) text = paths.base;
+    const std::string here = paths.changed + "/";
+    const std::string there = paths.base + "/";
+    for (std::size_t offset = text.find(here); offset != std::string::npos;) {
+        // The base may lie within the changed checkout.
+        if (text.compare(offset, there.size(), there) != 0)
+            text.replace(offset, here.size(), there);
+        offset = text.find(here, offset + there.size());
     }
+}
+
+/// With an absolute path into the changed checkout, the base would run the changed code, and each
+/// failure would look old.
+stored_schedule as_input_of_base(const session& invocation, const stored_schedule& original,
+                                 const checkouts& paths) {
+    stored_schedule input = moved_to(invocation, original, {}).value_or(original);
+    if (!input.finding) {
+        move_paths(input.text, paths);
+        for (auto& [name, value] : input.schedule.application.parameters) move_paths(value, paths);
+        return input;
+    }
+    schedule moved = input.finding->schedule;
+    for (auto& [name, value] : moved.application.parameters) move_paths(value, paths);
     return as_stored(with_schedule(*input.finding, std::move(moved)), input.name, {});
 }
 
-/// `is_same_trial`: the base has run the very schedule that fails here.
+/// Two programs can fail with the same words.
+bool runs_same_system(const schedule& left, const schedule& right) {
+    const auto is_equal = [&](const std::string& name) {
+        const auto value_in = [&](const schedule& input) {
+            const auto found = input.application.parameters.find(name);
+            return found == input.application.parameters.end() ? "" : found->second;
+        };
+        return value_in(left) == value_in(right);
+    };
+    return left.application.name == right.application.name && is_equal("command") &&
+           is_equal("cluster");
+}
+
+/// What a failure needs, from the most common to the rarest.
+enum class need : std::uint8_t { no_fault, fault, power_loss };
+
+need need_of(const schedule& failing) {
+    if (detail::injects_power_loss(failing)) return need::power_loss;
+    return fault_count(failing) == 0 ? need::no_fault : need::fault;
+}
+
+/// How a replay in the base relates to a failure here.
+enum class relation : std::uint8_t {
+    other_counterexample,
+    same_counterexample,
+    same_trial,  ///< neither replay has edited its schedule
+};
+
 bool is_same_bug(const present_failure& present, const stored_schedule& input, const replayed& old,
-                 bool is_same_trial) {
+                 relation between) {
     if (!old.reproduces()) return false;
-    // A change that makes a rare failure happen in every run has added something.
-    if (fault_count(present.input.schedule) == 0 && fault_count(input.schedule) != 0) return false;
+    // A change that makes a rare failure more common has added something.
+    const schedule& in_base =
+        old.outcome.replayed.application.name.empty() ? input.schedule : old.outcome.replayed;
+    if (need_of(present.replay.outcome.replayed) < need_of(in_base)) return false;
     // A flaky test fails in other ways with other schedules, and is still the same test.
-    const auto test = test_of(present.input.schedule);
-    if (test != test_of(input.schedule)) return false;
-    if (test && test->first != whole_program_runner) return true;
+    if (test_of(present.input.schedule) != test_of(input.schedule)) return false;
+    if (is_of_named_test(input.schedule)) return true;
     const violation& here = present.replay.outcome.report.violation.value();
     const violation& there = old.outcome.report.violation.value();
     if (!same_failure(here, there)) return false;
+    if ((here.identity && there.identity) || between == relation::same_trial) return true;
     // Without an identity, two bugs can have one kind, such as a missing timeout at two calls.
-    return (here.identity && there.identity) || is_same_trial ||
-           stable_words(here.explanation) == stable_words(there.explanation);
+    if (stable_words(here.explanation) != stable_words(there.explanation)) return false;
+    if (between == relation::same_counterexample) return true;
+    // They can have the same words too, such as two ways of losing data.
+    const application& app = present.replay.app.value();
+    return is_explained_by(cause_of(app, {present.replay.outcome.replayed, here}),
+                           cause_of(app, {in_base, there}));
 }
 
 }  // namespace
+
+bool is_of_named_test(const schedule& input) {
+    const auto test = test_of(input);
+    return test && test->first != whole_program_runner;
+}
 
 void check_base(const fs::path& directory) {
     std::error_code ignored;
@@ -94,25 +150,33 @@ std::vector<bool> occur_in_base(const session& invocation,
                                 const base_options& options) {
     if (failures.empty()) return {};
     const fs::path base = fs::canonical(options.directory);
-    const std::string program = program_for_base(invocation, failures, base);
+    const std::vector<std::string> command = command_for_base(invocation, failures, base);
     const std::optional<fs::path> corpus_file = within_checkout(options.corpus_file);
+    const checkouts paths{fs::current_path(), base};
     std::vector<stored_schedule> inputs;
     inputs.reserve(failures.size());
     for (const present_failure& each : failures)
-        inputs.push_back(as_input_of_base(invocation, each.input, base));
+        inputs.push_back(as_input_of_base(invocation, each.input, paths));
 
     const working_directory in_base(base);
-    if (corpus_file && is_file(*corpus_file))
-        std::ranges::move(read_schedules(*corpus_file), std::back_inserter(inputs));
-    const std::vector<replayed> replays = replay_in(invocation, program, inputs, options.arguments);
+    if (corpus_file && is_file(*corpus_file)) {
+        for (const stored_schedule& each : read_schedules(*corpus_file))
+            inputs.push_back(as_input_of_base(invocation, each, paths));
+    }
+    const std::vector<replayed> replays = replay_in(invocation, command, inputs, options.arguments);
 
     std::vector<bool> is_old(failures.size());
     for (std::size_t own = 0; own < failures.size(); ++own) {
         for (std::size_t other = 0; other < replays.size() && !is_old[own]; ++other) {
-            const bool is_same_trial = own == other &&
-                                       failures[own].replay.outcome.fit == replay_fit::exact &&
-                                       replays[other].outcome.fit == replay_fit::exact;
-            is_old[own] = is_same_bug(failures[own], inputs[other], replays[other], is_same_trial);
+            if (!is_of_named_test(inputs[own].schedule) &&
+                !runs_same_system(inputs[own].schedule, inputs[other].schedule))
+                continue;
+            const bool is_exact = failures[own].replay.outcome.fit == replay_fit::exact &&
+                                  replays[other].outcome.fit == replay_fit::exact;
+            const relation between = own != other ? relation::other_counterexample
+                                     : is_exact   ? relation::same_trial
+                                                  : relation::same_counterexample;
+            is_old[own] = is_same_bug(failures[own], inputs[other], replays[other], between);
         }
     }
     return is_old;

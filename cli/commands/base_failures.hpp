@@ -22,6 +22,9 @@ struct base_options {
     std::vector<std::string> arguments;  ///< further options for the replays
 };
 
+/// Whether it runs one test of a suite. If that test fails in the base, all its failures are old.
+[[nodiscard]] bool is_of_named_test(const schedule&);
+
 /// Throws failure unless the directory exists and is not the working directory.
 void check_base(const std::filesystem::path& directory);
 

@@ -62,7 +62,7 @@ int bisect(const session& invocation, const bisect_arguments& args) {
     const std::vector inputs{find_schedule(args.target, args.corpus)};
     bisect_report report;
     const auto replay_at = [&](std::size_t index) {
-        const replayed result = replay_in(invocation, programs[index], inputs).front();
+        const replayed result = replay_in(invocation, {programs[index]}, inputs).front();
         if (!args.json)
             print(programs[index] + "  " + replay_summary(result) + "\n" + details_of(result));
         report.asked.push_back({{result.outcome}, programs[index], result.fails_differently});

@@ -67,7 +67,8 @@ std::string line_of(const regression& regression) {
     if (regression.in_base) line += regression.is_old() ? ", as in the base" : ", NEW";
     if (found) {
         const std::string stored = found->violation.property + ": " + found->violation.kind;
-        line += regression.replay.reproduces() ? "  " + stored : "  (was " + stored + ")";
+        const bool is_fixed = status_of(regression.replay) == counterexample_status::fixed;
+        line += is_fixed ? "  (was " + stored + ")" : "  " + stored;
     }
     // The log of a pull request must show what is old and what is new without a further command.
     if (regression.in_base && !regression.replay.fails_differently) {
@@ -95,11 +96,13 @@ struct regression_report : replay_fields {
     counterexample_status status = status_of(entry.replay);
     bool fails_differently = entry.replay.fails_differently;
     std::optional<bool> in_base = entry.in_base;
+    std::optional<std::string> failing_schedule = only_if(
+        entry.replay.reproduces() && entry.program.empty(), to_text(entry.replay.outcome.replayed));
 };
 PARTITA_PARTIAL_MESSAGE(regression_report, program, id, name, application, replay, edits,
                         trace_changed, neighbours, undecided, overlapping, verdict, violation,
                         status, fails_differently, nearby_violation, nearby_failing, excuses,
-                        in_base)
+                        in_base, failing_schedule)
 
 std::string replay_line(session invocation, const regression& regression,
                         const std::string& corpus_file) {
@@ -211,7 +214,7 @@ std::vector<regression> replay_all_in(const session& invocation,
     for (const std::string& program : programs) {
         for (regression& each : entries) each.program = program;
         try {
-            std::vector<replayed> replays = replay_in(invocation, program, inputs);
+            std::vector<replayed> replays = replay_in(invocation, {program}, inputs);
             for (std::size_t index = 0; index < entries.size(); ++index)
                 all.emplace_back(entries[index]).replay = std::move(replays[index]);
         } catch (const interrupted&) {
@@ -221,16 +224,29 @@ std::vector<regression> replay_all_in(const session& invocation,
     return skipped;
 }
 
-/// An old failure has taken the place of the stored one, and must not hide that the stored one is
-/// back or has lost its check. So this replays the entry again, and looks only for its own failure.
-void replay_without_old_failure(const session& invocation, const regress_arguments& args,
-                                regression& entry) {
-    const std::string old = legible(entry.replay.outcome.report.violation.value().explanation);
-    entry.replay = replay_past_other_failures(invocation, entry.input, isolation_of(args.workers),
-                                              args.neighbours_max);
-    entry.replay.notices.push_back("a trial had a failure that the base has too: " + old);
-    entry.in_base.reset();
-    entry.page.clear();
+/// Whether an old failure has taken the place of the stored one. It could hide that the stored one
+/// is back or has lost its check.
+bool is_hidden(const regression& entry) {
+    return entry.is_old() && entry.replay.fails_differently &&
+           !is_of_named_test(entry.input.schedule);
+}
+
+/// Replays those entries again, past all the failures in `old`, to which it adds theirs.
+void replay_hidden(const session& invocation, const regress_arguments& args,
+                   std::vector<violation>& old, std::vector<regression>& all) {
+    for (const regression& each : all) {
+        if (each.is_old()) old.push_back(each.replay.outcome.report.violation.value());
+    }
+    for (regression& each : all) {
+        if (!is_hidden(each)) continue;
+        const schedule failing = each.replay.outcome.replayed;
+        each.replay = replay_skipping(invocation, each.input, isolation_of(args.workers),
+                                      args.neighbours_max, old);
+        each.replay.excuses.add(excused_trials{excuse::baseline, {"base"}, 1, failing});
+        each.replay.notices.emplace_back("some of its trials had a failure that the base has too");
+        each.in_base.reset();
+        each.page.clear();
+    }
 }
 
 /// Sets `in_base` for each failing entry that lacks it.
@@ -249,21 +265,30 @@ void mark_old_failures(const session& invocation, const base_options& base,
 }
 
 void compare_with_base(const session& invocation, const regress_arguments& args,
-                       std::vector<regression>& all) try {
+                       std::vector<regression>& all) {
+    constexpr int rounds_max = 8;  // each gets past at least one more old failure
     base_options base{args.base.value(), args.corpus.value_or(corpus_usual), {}};
     if (args.neighbours_max)
         base.arguments.push_back("--neighbours=" + std::to_string(*args.neighbours_max));
     if (args.jobs) base.arguments.push_back("--jobs=" + std::to_string(*args.jobs));
-    mark_old_failures(invocation, base, all);
-    for (regression& each : all) {
-        if (!each.is_old()) continue;
-        const schedule failing = each.replay.outcome.replayed;
-        if (each.replay.fails_differently) replay_without_old_failure(invocation, args, each);
-        each.replay.excuses.add(excused_trials{excuse::baseline, {"the base too"}, 1, failing});
+    if (args.workers.watchdog)
+        base.arguments.push_back("--watchdog=" + to_text(*args.workers.watchdog));
+    try {
+        mark_old_failures(invocation, base, all);
+        std::vector<violation> old;
+        for (int round = 0; round < rounds_max && std::ranges::any_of(all, is_hidden); ++round) {
+            replay_hidden(invocation, args, old, all);
+            mark_old_failures(invocation, base, all);
+        }
+    } catch (const interrupted&) {
+        complain("interrupted: not all failures were compared with the base");
     }
-    mark_old_failures(invocation, base, all);  // those that had been hidden
-} catch (const interrupted&) {
-    // The failures that have not been compared count.
+    for (regression& each : all) {
+        if (is_hidden(each)) each.in_base.reset();  // so it counts
+        if (!each.is_old()) continue;
+        each.replay.excuses.add(
+            excused_trials{excuse::baseline, {"base"}, 1, each.replay.outcome.replayed});
+    }
 }
 
 int entry_code(const regression& entry) {
@@ -288,8 +313,8 @@ void print_text(const session& invocation, const std::vector<regression>& all,
     }
     // Regress creates no file, so each replay is a whole schedule. JSON and JUnit have those.
     print(format_excuses(excuse_reports(excuses)));
-    const auto others =
-        std::ranges::count_if(all, &replayed::fails_differently, &regression::replay);
+    const auto others = std::ranges::count_if(
+        all, [](const regression& it) { return it.replay.fails_differently && !it.is_old(); });
     const auto old = std::ranges::count_if(all, &regression::is_old);
     const auto same = std::ranges::count(all, exit_code::violated, entry_code) - others;
     const auto stale = std::ranges::count_if(all, &replayed::is_stale, &regression::replay);

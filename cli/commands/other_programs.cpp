@@ -7,6 +7,7 @@
 #include <cli/recordings/recording.hpp>
 #include <cli/report/failure.hpp>
 #include <models/replaying/files.hpp>
+#include <partita/schedules/codec.hpp>
 #include <partita/text/json.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/workers/interruptions.hpp>
@@ -51,6 +52,9 @@ replayed answer_in(const json_reader& entry) {
     if (entry.has("nearby_violation"))
         result.outcome.nearby_violation = violation_in(entry["nearby_violation"]);
     result.outcome.report.verdict = verdict_in(entry["verdict"]);
+    if (entry.has("failing_schedule"))  // another release may have lines that this one lacks
+        result.outcome.replayed =
+            parse_schedule(entry["failing_schedule"].text()).value_or(schedule{});
     std::optional<violation>& problem = result.outcome.report.violation;
     problem = violation_in(entry["violation"]);
     if (problem) problem->identity = identity_in(entry["violation"]);
@@ -68,10 +72,11 @@ std::string output_of(const std::string& command) {
 
 }  // namespace
 
-std::vector<replayed> replay_in(const session& invocation, const std::string& program,
+std::vector<replayed> replay_in(const session& invocation, const std::vector<std::string>& command,
                                 const std::vector<stored_schedule>& inputs,
                                 const std::vector<std::string>& options) {
     if (interruptions::came() != 0) throw interrupted{};
+    const std::string& program = command.back();
     const temporary_directory scratch;
     std::vector<std::string> files;
     for (std::size_t index = 0; index < inputs.size(); ++index) {
@@ -84,8 +89,9 @@ std::vector<replayed> replay_in(const session& invocation, const std::string& pr
         write_file(files.back(), input.finding ? to_text(*input.finding) : input.text);
     }
     const std::string errors = scratch.path() / "errors";
-    std::vector<std::string> words{as_operand(program), "regress", "--json", "--from",
-                                   scratch.path().string()};
+    std::vector<std::string> words = command;
+    words.front() = as_operand(words.front());
+    words.insert(words.end(), {"regress", "--json", "--from", scratch.path().string()});
     words.insert(words.end(), options.begin(), options.end());
     const std::string output =
         output_of(shell_line(words) + " </dev/null 2>" + shell_line({errors}));

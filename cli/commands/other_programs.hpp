@@ -9,9 +9,11 @@
 namespace partita::cli {
 
 /// Replays the schedules through the command line of another build, which must also use
-/// run_program. `options` are further words for its `regress`. Returns the results in order. Throws
-/// failure if that is not possible, and interrupted after a signal.
-[[nodiscard]] std::vector<replayed> replay_in(const session&, const std::string& program,
+/// run_program. `command` has the words that start it, and `options` are further words for its
+/// `regress`. Returns the results in order. Throws failure if that is not possible, and interrupted
+/// after a signal.
+[[nodiscard]] std::vector<replayed> replay_in(const session&,
+                                              const std::vector<std::string>& command,
                                               const std::vector<stored_schedule>&,
                                               const std::vector<std::string>& options = {});
 

@@ -209,9 +209,8 @@ std::string meaning_of(const deviation& line) {
     if (line.action == "withhold") return "  (the disk loses this change)";
     if (line.action == "keep") return "  (the disk keeps this change)";
     if (line.action != "crash") return "";
-    return line.site.text().find(" timer command_ended ") == std::string::npos
-               ? "  (power loss)"
-               : "  (power loss after the command)";
+    return line.site.parts().place() != "timer command_ended" ? "  (power loss)"
+                                                              : "  (power loss after the command)";
 }
 
 std::string format_failure(const crash_report& report, std::size_t index) {

@@ -57,8 +57,13 @@ std::string verdict_sentence(const diagnosis& why, const neighbour_run& neighbou
     const std::string text = "Without " + quoted_line(neighbour) + ", ";
     if (!result.violation) {
         const std::size_t event = neighbour.difference.result;
+        // Another stall of the schedule is no result.
+        const bool is_stall = event > 1 && (neighbour.run[event].reason == "stall" ||
+                                            neighbour.run[event - 1].reason == "stall");
         return text +
-               (event == 0 ? "" : in_prose(neighbour.run[event], quote_bytes_max) + " and ") +
+               (event == 0 || is_stall
+                    ? ""
+                    : in_prose(neighbour.run[event], quote_bytes_max) + " and ") +
                (why.result.violation ? "the property holds." : "the property still holds.");
     }
     const std::string kind =
@@ -77,6 +82,8 @@ std::string difference_sentence(const timeline& original, const neighbour_run& n
         return "";
     // Nor does the event that only repeats a kept change.
     if (original.hides_details && left > 1 && original[left - 1].reason == "keep") return "";
+    // Without a lost change, the first difference is always that loss.
+    if (original.hides_details && left > 1 && original[left - 1].reason == "withhold") return "";
     const auto quote = [](const timeline_event& event) {
         return in_prose(event, quote_bytes_max) + " at " + format_ms(event.at.time_since_epoch());
     };
@@ -107,7 +114,8 @@ void add_neighbour(diagnosis& why, neighbour_run each, const outcome& result) {
         return std::ranges::count(unmet, to_text(it)) != 0;
     };
     if (std::erase_if(each.schedule.deviations, is_unmet) != 0)
-        each.text += " That run then lacks " + counted(unmet.size(), "other fault") + " too.";
+        each.text += " That also removes the effect of " + counted(unmet.size(), "other line") +
+                     " of the schedule.";
     why.neighbours.push_back(std::move(each));
 }
 

@@ -134,7 +134,7 @@ std::vector<std::string> changed_order_paragraphs(const application& app, const 
         // Otherwise the second stall is in the runtime's own code, which would mislead.
         if (overtaking->is_from_runtime || !late->is_from_runtime)
             text += " The other overtakes it: the failure disappears if " + overtaking->text + ".";
-        paragraphs.push_back(std::move(text));
+        if (std::ranges::count(paragraphs, text) == 0) paragraphs.push_back(std::move(text));
     }
     return paragraphs;
 }

@@ -30,7 +30,7 @@ bool is_for_runtime(const application& app, const traced_event& event) {
 /// Describes a fault of a program, which has no other event that shows its effect.
 void describe_program_fault(const timeline& run, timeline_event& event) {
     if (event.reason == "resolve_all") event.clause = "all faults end";
-    if (event.text.starts_with("fault restart ") && event.subject)
+    if (event.reason == "restart" && event.subject)
         event.clause = "Partita starts " + run.columns[*event.subject].name + " again";
     const fault_sentence* const sentence = find_fault_sentence(event.reason);
     if (sentence == nullptr || !event.subject) return;

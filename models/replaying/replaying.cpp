@@ -16,6 +16,7 @@
 #include <partita/runtime/node.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/assert.hpp>
+#include <partita/text/legible.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/delays.hpp>
@@ -96,7 +97,7 @@ replayed after_one_trial(const stored_schedule& input, const std::optional<std::
 struct replay_depth {
     std::optional<std::size_t> neighbours_max{};
     bool judges_fix = true;
-    bool passes_other_failures = false;
+    std::vector<violation> skipped{};  ///< see failure_replay_options
 };
 
 /// With longer stalls in its neighbours, a correct program would miss its timeouts.
@@ -114,9 +115,18 @@ assertion_counts search_for_failure(const catalog& systems, const stored_schedul
     const counterexample& finding = input.finding.value();
     const application& app = result.app.value();
     const trial_report first = result.outcome.report;
+    const auto is_skipped = [&](const trial_report& report) {
+        const auto is_same = [&](const violation& it) {
+            return same_failure(report.violation.value(), it);
+        };
+        return !is_same(finding.violation) && std::ranges::any_of(depth.skipped, is_same);
+    };
     std::optional<whole_test> whole;
-    if (depth.judges_fix && systems.run_whole_test != nullptr && first.verdict != verdict::violated)
+    const bool may_hold = first.verdict != verdict::violated || is_skipped(first);
+    if (depth.judges_fix && systems.run_whole_test != nullptr && may_hold)
         whole = systems.run_whole_test(*input.app, finding, input.schedule, isolation);
+    if (whole)
+        std::erase_if(whole->failures, [&](const auto& it) { return is_skipped(it.second); });
     const auto is_stored_failure = [&](const auto& it) {
         return same_failure(it.second.violation.value(), finding.violation);
     };
@@ -124,13 +134,17 @@ assertion_counts search_for_failure(const catalog& systems, const stored_schedul
         depth.neighbours_max = 0;
 
     process_runner trials(app, {}, isolation);
-    failure_replay replay = replay_failure(app, failure_of(app, finding, input.schedule), trials,
-                                           {depth.neighbours_max, traced_in(trials), first,
-                                            trials.ahead(), depth.passes_other_failures});
+    failure_replay replay = replay_failure(
+        app, failure_of(app, finding, input.schedule), trials,
+        {depth.neighbours_max, traced_in(trials), first, trials.ahead(), depth.skipped});
     result.outcome = std::move(replay.result);
     result.excuses = std::move(replay.excuses);
     if (!fails_as_stored(result, finding))
         excuse_real_time(app, result.outcome.replayed, result.outcome.report);
+    if (replay.inconclusive && result.outcome.undecided != 0) {
+        result.notices.push_back("a similar schedule was inconclusive: " +
+                                 legible(replay.inconclusive->explanation));
+    }
     if (!depth.judges_fix || result.reproduces()) return std::move(replay.assertions);
 
     std::optional<known_bugs> others;  // most replays need none
@@ -286,16 +300,12 @@ replayed replay_alone(const catalog& systems, stored_schedule input,
     return replay_finding(systems, input, isolation, {.judges_fix = false});
 }
 
-replayed replay_past_other_failures(const catalog& systems, stored_schedule input,
-                                    const isolation_options& isolation,
-                                    std::optional<std::size_t> neighbours_max) {
-    replayed result = replay_finding(
-        systems, input, isolation,
-        {.neighbours_max = neighbours_max, .judges_fix = false, .passes_other_failures = true});
-    result.outcome.nearby_violation.reset();
-    result.outcome.nearby_failing.reset();
-    if (!result.reproduces()) excuse_short_stalls(result);
-    return result;
+replayed replay_skipping(const catalog& systems, stored_schedule input,
+                         const isolation_options& isolation,
+                         std::optional<std::size_t> neighbours_max,
+                         std::vector<violation> skipped) {
+    return replay_finding(systems, input, isolation,
+                          {.neighbours_max = neighbours_max, .skipped = std::move(skipped)});
 }
 
 counterexample_status status_of(const replayed& replayed) {

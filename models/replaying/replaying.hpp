@@ -56,11 +56,11 @@ void judge_replay(const catalog&, const stored_schedule&, const assertion_counts
 /// The same without the rules of fixes.hpp, so only the stored failure counts.
 [[nodiscard]] replayed replay_alone(const catalog&, stored_schedule, const isolation_options&);
 
-/// Like replay_alone(), but does not stop at a trial that fails in another way. The result is
-/// stale or inconclusive if no trial gets past such failures.
-[[nodiscard]] replayed replay_past_other_failures(const catalog&, stored_schedule,
-                                                  const isolation_options&,
-                                                  std::optional<std::size_t> neighbours_max);
+/// Like replay_stored() for a counterexample, but goes on after a trial with one of the `skipped`
+/// failures. The result is stale or inconclusive if no trial gets past them.
+[[nodiscard]] replayed replay_skipping(const catalog&, stored_schedule, const isolation_options&,
+                                       std::optional<std::size_t> neighbours_max,
+                                       std::vector<violation> skipped);
 
 /// The status that a replay gives a counterexample.
 [[nodiscard]] counterexample_status status_of(const replayed&);

@@ -15,7 +15,8 @@ const char* sentence_of(power_loss_role role) {
         case power_loss_role::kill_suffices:
             return "needs no power loss: it also fails with kill in place of crash";
         case power_loss_role::needed:
-            return "needs a power loss: the trial holds with kills in its place and at other times";
+            return "needs a power loss: the trial holds with a kill instead, then or at other "
+                   "times";
         case power_loss_role::no_crash:
         case power_loss_role::unknown:
             break;

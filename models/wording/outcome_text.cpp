@@ -191,11 +191,20 @@ std::vector<std::string> operation_lines(const keyed<keyed<std::uint64_t>>& func
     return lines;
 }
 
+namespace {
+
+/// Two commands grant the excuse `baseline`, and its subject is the option that each has for it.
+std::string option_of(const excused_trials& entry) {
+    if (entry.id != excuse::baseline || entry.subjects.size() != 1) return option_against(entry.id);
+    return "leave out --" + entry.subjects.front();
+}
+
+}  // namespace
+
 std::vector<excuse_report> excuse_reports(const excuse_counts& counts) {
     std::vector<excuse_report> reports;
     for (const excused_trials& each : counts.entries)
-        reports.push_back(
-            {to_text(each.id), sentence_of(each), each.trials, option_against(each.id)});
+        reports.push_back({to_text(each.id), sentence_of(each), each.trials, option_of(each)});
     return reports;
 }
 

@@ -18,7 +18,7 @@ constexpr std::array all_excuses{
                "--set disk-exits=fail"},
     excuse_row{excuse::disk_refusal, "disk-refusal", "a client failed while {} had a disk error",
                "--set disk-exits=fail"},
-    excuse_row{excuse::setup_sync, "setup-sync", "Partita synced the first files of {}",
+    excuse_row{excuse::setup_sync, "setup-sync", "Partita synced what {} wrote during its set-up",
                "--set setup-sync=off"},
     excuse_row{excuse::child_loss, "child-loss", "{} exited after a fault had killed a child", ""},
     excuse_row{excuse::policy_exit, "policy-exit", "{} failed and restarted under a restart policy",
@@ -94,7 +94,7 @@ constexpr std::array all_excuses{
                "a similar schedule failed only because its faults overlapped", ""},
     excuse_row{excuse::neighbour_delay, "neighbour-delay",
                "similar schedules had only short stalls", "--set delay-max=off"},
-    excuse_row{excuse::baseline, "baseline", "a failure was in {}",
+    excuse_row{excuse::baseline, "baseline", "a failure was in the {} too",
                "leave out --baseline or --base"},
 };
 

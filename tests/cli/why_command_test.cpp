@@ -63,7 +63,7 @@ std::size_t confirmed_claims(const std::string& bugs) {
         for (const auto& each : report["neighbours"]) {
             std::string rest = bug["schedule"];
             const std::string line = "\n" + each["without"].get<std::string>() + "\n";
-            if (count_of(rest, line) == 1 && !contains(each["text"], "does not reach")) {
+            if (count_of(rest, line) == 1 && !contains(each["text"], "removes the effect")) {
                 // The wait keeps an empty schedule from getting the default workload.
                 rest.replace(rest.find(line), line.size(),
                              each["schedule"]["steps"].empty() ? "\nwait 0s\n" : "\n");

@@ -91,6 +91,12 @@ class Anywhere(DownloadCase):
         self.assertRegex(report, r'execve\("/proc/self/exe", \["partita", "[^"]*/program", ')
         self.assertNotRegex(report, r"exited with [1-9]|SIGSEGV")
 
+    def test_it_starts_itself_to_replay_in_a_base(self):
+        (self.folder / "base").mkdir()
+        self.output(["./partita", "crash-test", "--setup", "echo old > a", "--check", "grep -q . a",
+                     "--", "sh", "-c", "echo new > a"], VIOLATED)
+        self.assertIn("as in the base", self.output(["./partita", "regress", "--base", "base"]))
+
     def test_printed_commands_name_the_launcher(self):
         report = self.output(["./partita", "exhaust", "lampson-2pc"], VIOLATED)
         self.assertIn("replay: ./partita replay ", report)

@@ -42,9 +42,10 @@ class BaseCase(ClusterCase):
     def search(self, command: str = "./shop") -> None:
         self.partita("explore", "--trials=60", "--keep-going", "--", command, code=1)
 
-    def compare(self, code: int) -> dict[str, bool]:
+    def compare(self, code: int, neighbours: str = FEW) -> dict[str, bool]:
         """Whether the base has each failure, by the first word of its assertion."""
-        entries = json.loads(self.partita("regress", "--base=../base", FEW, "--json", code=code))
+        entries = json.loads(
+            self.partita("regress", "--base=../base", neighbours, "--json", code=code))
         return {it["violation"]["explanation"].split("`")[1].split()[0]: it["in_base"]
                 for it in entries if it["verdict"] == "violated"}
 
@@ -115,6 +116,38 @@ class Programs(BaseCase):
             build("../base", update)
             self.partita("regress", "--from=regressions", "--base=../base", FEW, code=code)
         self.assertIn("1 of 1", self.text("corpus", "import", "regressions", "--corpus=new.db"))
+
+    def test_an_old_bug_does_not_hide_a_third_one(self) -> None:
+        build(".", first=RACE.format("other"), checks=("other",))
+        self.search()
+        build("../base", RACE, first="other++;", checks=("other", "visitors", "income"))
+        build(".", RACE, RACE, first="other++;", checks=("other", "visitors", "income"))
+        self.assertEqual(self.compare(1, "--neighbours=300"), {"income": False})
+
+    def test_a_failure_that_no_longer_needs_a_power_loss_is_new(self) -> None:
+        write("../base/save", "seq 100 > next; mv next data")
+        write("save", "seq 100 > data")
+        self.partita("crash-test", "--setup=seq 100 > data", "--check=grep -qx 100 data", "--",
+                     "sh", "save", code=1)
+        self.assertIn("NEW", self.text("regress", "--base=../base", code=1))
+        shutil.copy("save", "../base")
+        self.assertIn("as in the base", self.text("regress", "--base=../base"))
+
+    def test_the_failure_of_another_program_excuses_nothing(self) -> None:
+        build("../base")
+        build(".", RACE)
+        self.search()
+        shutil.copy("shop", "../base/other")
+        with contextlib.chdir("../base"):
+            self.search("./other")
+        self.assertEqual(self.compare(1), {"visitors": False})
+
+    def test_a_copied_corpus_does_not_lead_back_into_the_change(self) -> None:
+        build("../base")
+        build(".", RACE)
+        self.search(os.path.abspath("shop"))
+        shutil.copy("partita.db", "../base")
+        self.assertEqual(self.compare(1), {"visitors": False})
 
     def test_bad_input(self) -> None:
         for words, reason in ((["--base=."], "another checkout"), (["--base=none"], "directory"),

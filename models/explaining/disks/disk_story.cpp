@@ -273,7 +273,7 @@ class story_writer {
 
 std::string power_loss_paragraph(const power_loss_need& need, const name_map& hosts) {
     if (need.role == power_loss_role::needed)
-        return "The failure needs a power loss: the trial holds with kills in its place and at "
+        return "The failure needs a power loss: the trial holds with a kill instead, then or at "
                "other times.";
     if (need.role == power_loss_role::unknown && need.fails_without_loss)
         return "The trial also fails if the power loss keeps all unsynced changes. So lost data is "

@@ -37,7 +37,7 @@ void leave_out_unmet(replay_outcome& replay) {
 /// A trial that another failure has ended says as little as one whose faults did not happen.
 void treat_as_missed(replay_outcome& replay) {
     replay.fit = replay_fit::stale;
-    replay.edits = {"another failure ends its trial first"};
+    replay.edits = {"another, known failure ends its trial first"};
     replay.report.verdict = verdict::holds;
     replay.report.violation.reset();
 }
@@ -81,7 +81,7 @@ class failure_search {
         replay_outcome result = failing_form() != nullptr ? reproduction() : without_failure();
         result.trials = trials_.trials();
         return {std::move(result), std::move(assertions_), std::move(excuses_),
-                std::move(other_failures_)};
+                std::move(other_failures_), std::move(inconclusive_)};
     }
 
    private:
@@ -90,14 +90,25 @@ class failure_search {
         std::string addition;  ///< describes it as an edit; empty for the stored form
     };
 
+    [[nodiscard]] bool is_skipped(const trial_report& report) const {
+        const auto is_same = [&](const violation& it) {
+            return same_failure(report.violation.value(), it);
+        };
+        return report.verdict == verdict::violated && !is_same(stored_.violation) &&
+               std::ranges::any_of(options_.skipped, is_same);
+    }
+
     void observe(const schedule& input, const trial_report& report) {
         count_assertions(assertions_, report);
         if (!report.excuses.empty())
             excuses_.add_trial(report.excuses, with_named_events(input, report));
+        if (!inconclusive_ && report.verdict == verdict::inconclusive)
+            inconclusive_ = report.violation;
         // A failure that needs a former default is no failure of today's model, and a limit of
         // real time is none at all.
         if (!is_as_stored_ || report.verdict != verdict::violated || !report.violation ||
-            report.is_timed_out || same_failure(*report.violation, stored_.violation))
+            report.is_timed_out || same_failure(*report.violation, stored_.violation) ||
+            is_skipped(report))
             return;
         const auto is_alike = [&](const auto& it) { return fails_alike(report, it.second); };
         if (std::ranges::none_of(other_failures_, is_alike))
@@ -174,15 +185,13 @@ class failure_search {
     /// failure of this kind counts, and the replay then fails differently.
     [[nodiscard]] violation redrawn_failure() const {
         const violation& stored = stored_.violation;
-        if (options_.passes_other_failures) return stored;
+        if (!options_.skipped.empty()) return stored;  // or else it would end at one of those
         return {stored.property, stored.kind, stored.explanation};
     }
 
     /// In another trace, a fault may miss the moment at which it does harm.
     void search_near(replay_outcome& result, work_budget& budget) {
-        if (options_.passes_other_failures && result.report.verdict == verdict::violated &&
-            !same_failure(result.report.violation.value(), stored_.violation))
-            treat_as_missed(result);
+        if (is_skipped(result.report)) treat_as_missed(result);
         const bool is_stale = result.fit == replay_fit::stale;
         const bool fails_differently = !is_stale && result.report.verdict == verdict::violated;
         if (!result.trace_changed) return;
@@ -205,7 +214,7 @@ class failure_search {
         const bool is_moved =
             is_stale && scope_.moves_among_events && result.report.verdict == verdict::holds;
         std::optional<nearby_schedule> edited = std::move(found.failing);
-        if (!edited && !options_.passes_other_failures)
+        if (!edited && found.failing_differently && !is_skipped(found.failing_differently->report))
             edited = std::move(found.failing_differently);
         if (!edited && is_moved) edited = std::move(found.fitting);
         if (!edited) return;
@@ -281,6 +290,7 @@ class failure_search {
     assertion_counts assertions_;
     excuse_counts excuses_;
     std::vector<std::pair<schedule, trial_report>> other_failures_;
+    std::optional<violation> inconclusive_;
 };
 
 }  // namespace

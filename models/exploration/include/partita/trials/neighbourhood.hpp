@@ -34,8 +34,8 @@ struct failure_replay_options {
     /// The report of the stored schedule with its sites, if the caller has run it.
     std::optional<trial_report> first{};
     trial_lookahead* traced_ahead = nullptr;  ///< of the workers that `traced` uses; may be null
-    /// Other failures are known, so a trial that has one has only missed the stored failure.
-    bool passes_other_failures = false;
+    /// Other bugs that are known. A trial that has one of them has only missed the stored failure.
+    std::vector<violation> skipped{};
 };
 
 struct failure_replay {
@@ -44,6 +44,7 @@ struct failure_replay {
     excuse_counts excuses{};      ///< the same
     /// The neighbours that were violated in another way than the stored one: one for each failure.
     std::vector<std::pair<schedule, trial_report>> other_failures{};
+    std::optional<violation> inconclusive{};  ///< the reason of the first trial that was
 };
 
 /// Runs a stored failure again. If it no longer occurs, repairs the schedule with replay(), and
