@@ -80,6 +80,17 @@ std::string take_field(std::string_view& log) {
     return text;
 }
 
+/// With `partita test > log`, a runner that looks at each file of its directory sees that one too.
+bool is_own_output(const std::string& path) {
+    struct stat file {};
+    if (::stat(path.c_str(), &file) != 0 || !S_ISREG(file.st_mode)) return false;
+    return std::ranges::any_of(std::array{STDOUT_FILENO, STDERR_FILENO}, [&](int descriptor) {
+        struct stat output {};
+        return ::fstat(descriptor, &output) == 0 && output.st_dev == file.st_dev &&
+               output.st_ino == file.st_ino;
+    });
+}
+
 }  // namespace
 
 std::string stamp_of(const std::string& path) {
@@ -144,6 +155,7 @@ input_files input_recorder::take_new(std::string (*describe)(const std::string& 
             image_files_.emplace(stamp, path);
             continue;
         }
+        if (is_own_output(path)) continue;
         const auto [entry, is_new] = stamps_.emplace(path, stamp);
         if (entry->second != stamp) refuse(path);
         if (is_new) files.emplace(portable_path(path, directory_), describe(path));

@@ -2,9 +2,11 @@
 import os
 import pathlib
 import shutil
+import subprocess
+import time
 import unittest
 
-from case import Case
+from case import PARTITA, Case
 
 CLIENT = """echo '{"process":1,"type":"invoke","f":"write","value":1}'
 echo '{"process":1,"type":"ok","f":"write","value":1}'"""
@@ -141,6 +143,17 @@ class Resuming(ProjectCase):
         edit("project/a.cluster")
         self.assertIn("another version", self.search(code=2))
         self.assertTrue(os.path.exists("progress"))
+
+
+class OwnOutput(Case):
+    def test_a_log_that_a_test_looks_at_is_no_changed_file(self) -> None:
+        command = [PARTITA, "test", "--trials=20", "--list=echo one",
+                   "--run=sh -c 'test -f log & sleep 1; wait' {}"]
+        with open("log", "a") as log, subprocess.Popen(command, stdout=log, stderr=log) as search:
+            while search.poll() is None:
+                print("a line of progress", file=log, flush=True)
+                time.sleep(0.002)
+        self.assertEqual(search.returncode, 0, pathlib.Path("log").read_text()[-2000:])
 
 
 if __name__ == "__main__":
