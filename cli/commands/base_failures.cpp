@@ -1,6 +1,7 @@
 #include "base_failures.hpp"
 
 #include <algorithm>
+#include <map>
 
 #include <cli/campaign/working_directory.hpp>
 #include <cli/report/failure.hpp>
@@ -10,6 +11,7 @@
 #include <partita/text/program_failure.hpp>
 #include <partita/trials/causes.hpp>
 #include <partita/trials/supervision.hpp>
+#include "checkout_paths.hpp"
 #include "other_programs.hpp"
 
 namespace partita::cli {
@@ -47,23 +49,6 @@ std::vector<std::string> command_for_base(const session& invocation,
     return {base / *path};
 }
 
-struct checkouts {
-    std::string changed;
-    std::string base;
-};
-
-void move_paths(std::string& text, const checkouts& paths) {
-    if (text == paths.changed) text = paths.base;
-    const std::string here = paths.changed + "/";
-    const std::string there = paths.base + "/";
-    for (std::size_t offset = text.find(here); offset != std::string::npos;) {
-        // The base may lie within the changed checkout.
-        if (text.compare(offset, there.size(), there) != 0)
-            text.replace(offset, here.size(), there);
-        offset = text.find(here, offset + there.size());
-    }
-}
-
 /// With an absolute path into the changed checkout, the base would run the changed code, and each
 /// failure would look old.
 stored_schedule as_input_of_base(const session& invocation, const stored_schedule& original,
@@ -76,7 +61,9 @@ stored_schedule as_input_of_base(const session& invocation, const stored_schedul
     }
     schedule moved = input.finding->schedule;
     for (auto& [name, value] : moved.application.parameters) move_paths(value, paths);
-    return as_stored(with_schedule(*input.finding, std::move(moved)), input.name, {});
+    counterexample entry = with_schedule(*input.finding, std::move(moved));
+    for (auto& [name, value] : entry.inputs) move_paths(value, paths);  // such as the search path
+    return as_stored(entry, input.name, {});
 }
 
 /// Two programs can fail with the same words.
@@ -108,17 +95,23 @@ enum class relation : std::uint8_t {
 };
 
 bool is_same_bug(const present_failure& present, const stored_schedule& input, const replayed& old,
-                 relation between) {
+                 relation between, const checkouts& paths) {
     if (!old.reproduces()) return false;
     // A change that makes a rare failure more common has added something.
     const schedule& in_base =
         old.outcome.replayed.application.name.empty() ? input.schedule : old.outcome.replayed;
     if (need_of(present.replay.outcome.replayed) < need_of(in_base)) return false;
-    // A flaky test fails in other ways with other schedules, and is still the same test.
     if (test_of(present.input.schedule) != test_of(input.schedule)) return false;
-    if (is_of_named_test(input.schedule)) return true;
-    const violation& here = present.replay.outcome.report.violation.value();
-    const violation& there = old.outcome.report.violation.value();
+    const violation here =
+        without_directories(present.replay.outcome.report.violation.value(), paths);
+    const violation there = without_directories(old.outcome.report.violation.value(), paths);
+    if (is_of_named_test(input.schedule)) {
+        if (same_failure(here, there) &&
+            stable_words(here.explanation) == stable_words(there.explanation))
+            return true;
+        // A flaky test fails in other ways with other schedules, and is still the same test.
+        return need_of(present.replay.outcome.replayed) != need::no_fault;
+    }
     if (!same_failure(here, there)) return false;
     if ((here.identity && there.identity) || between == relation::same_trial) return true;
     // Without an identity, two bugs can have one kind, such as a missing timeout at two calls.
@@ -128,6 +121,14 @@ bool is_same_bug(const present_failure& present, const stored_schedule& input, c
     const application& app = present.replay.app.value();
     return is_explained_by(cause_of(app, {present.replay.outcome.replayed, here}),
                            cause_of(app, {in_base, there}));
+}
+
+/// A test that the base lacks fails there in each trial, perhaps with the same words. So the replay
+/// of a test shows something only if the same test passes there without faults.
+stored_schedule without_faults(const stored_schedule& input) {
+    schedule plain = input.schedule;
+    plain.deviations.clear();
+    return as_stored(with_schedule(input.finding.value(), std::move(plain)), input.name, {});
 }
 
 }  // namespace
@@ -152,7 +153,7 @@ std::vector<bool> occur_in_base(const session& invocation,
     const fs::path base = fs::canonical(options.directory);
     const std::vector<std::string> command = command_for_base(invocation, failures, base);
     const std::optional<fs::path> corpus_file = within_checkout(options.corpus_file);
-    const checkouts paths{fs::current_path(), base};
+    const checkouts paths = checkouts_with(base);
     std::vector<stored_schedule> inputs;
     inputs.reserve(failures.size());
     for (const present_failure& each : failures)
@@ -163,20 +164,31 @@ std::vector<bool> occur_in_base(const session& invocation,
         for (const stored_schedule& each : read_schedules(*corpus_file))
             inputs.push_back(as_input_of_base(invocation, each, paths));
     }
+    const std::size_t compared = inputs.size();
+    std::map<std::size_t, std::size_t> plain_runs;  // by the index of the failure
+    for (std::size_t own = 0; own < failures.size(); ++own) {
+        if (!inputs[own].finding || !is_of_named_test(inputs[own].schedule)) continue;
+        plain_runs[own] = inputs.size();
+        inputs.push_back(without_faults(inputs[own]));
+    }
     const std::vector<replayed> replays = replay_in(invocation, command, inputs, options.arguments);
+    const auto is_meaningful = [&](std::size_t index) {
+        return !plain_runs.contains(index) || !replays[plain_runs.at(index)].reproduces();
+    };
 
     std::vector<bool> is_old(failures.size());
     for (std::size_t own = 0; own < failures.size(); ++own) {
-        for (std::size_t other = 0; other < replays.size() && !is_old[own]; ++other) {
-            if (!is_of_named_test(inputs[own].schedule) &&
-                !runs_same_system(inputs[own].schedule, inputs[other].schedule))
+        for (std::size_t other = 0; other < compared && !is_old[own]; ++other) {
+            if (!is_meaningful(other) ||
+                (!is_of_named_test(inputs[own].schedule) &&
+                 !runs_same_system(inputs[own].schedule, inputs[other].schedule)))
                 continue;
             const bool is_exact = failures[own].replay.outcome.fit == replay_fit::exact &&
                                   replays[other].outcome.fit == replay_fit::exact;
             const relation between = own != other ? relation::other_counterexample
                                      : is_exact   ? relation::same_trial
                                                   : relation::same_counterexample;
-            is_old[own] = is_same_bug(failures[own], inputs[other], replays[other], between);
+            is_old[own] = is_same_bug(failures[own], inputs[other], replays[other], between, paths);
         }
     }
     return is_old;

@@ -22,7 +22,7 @@ struct base_options {
     std::vector<std::string> arguments;  ///< further options for the replays
 };
 
-/// Whether it runs one test of a suite. If that test fails in the base, all its failures are old.
+/// Whether it runs one test of a suite. If that is flaky in the base, its messages do not matter.
 [[nodiscard]] bool is_of_named_test(const schedule&);
 
 /// Throws failure unless the directory exists and is not the working directory.

@@ -143,7 +143,7 @@ assertion_counts search_for_failure(const catalog& systems, const stored_schedul
         excuse_real_time(app, result.outcome.replayed, result.outcome.report);
     if (replay.inconclusive && result.outcome.undecided != 0) {
         result.notices.push_back("a similar schedule was inconclusive: " +
-                                 legible(replay.inconclusive->explanation));
+                                 legible(replay.inconclusive->kind));
     }
     if (!depth.judges_fix || result.reproduces()) return std::move(replay.assertions);
 

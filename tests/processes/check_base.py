@@ -10,6 +10,7 @@ import shutil
 import subprocess
 import sys
 import unittest
+import unittest.mock
 
 from cluster_case import ClusterCase, write
 
@@ -148,6 +149,34 @@ class Programs(BaseCase):
         self.search(os.path.abspath("shop"))
         shutil.copy("partita.db", "../base")
         self.assertEqual(self.compare(1), {"visitors": False})
+
+    def test_a_variable_and_a_link_lead_into_the_base(self) -> None:
+        build("../base")
+        build(".", RACE)
+        os.symlink("head", "../link")
+        link = os.path.abspath("../link")
+        with unittest.mock.patch.dict(os.environ, PWD=link):
+            self.partita("explore", "--trials=60", f"--env=TOP={link}", "--", "sh", "-c",
+                         "exec $TOP/shop", code=1)
+            self.assertEqual(self.compare(1), {"visitors": False})
+
+    def test_the_path_of_the_checkout_in_a_message_does_not_make_it_new(self) -> None:
+        for directory in "../base", ".":
+            source = os.path.abspath(f"{directory}/a.c")
+            write(f"{directory}/fail", f"echo 'error: {source} is wrong' >&2", "exit 1")
+        self.partita("explore", "--", "sh", "fail", code=1)
+        self.assertIn("as in the base", self.text("regress", "--base=../base"))
+
+    def test_a_test_that_the_base_lacks_is_new(self) -> None:
+        search = "test", "--trials=2", "--list=ls tests", "--run=sh -c 'sh tests/$0 2>&-' {}"
+        os.mkdir("tests")
+        write("tests/sum", "exit 2")  # as the shell does if the file is missing
+        self.partita(*search, code=1)
+        self.assertIn("NEW", self.text("regress", "--base=../base", code=1))
+        shutil.copytree("tests", "../base/tests")
+        with contextlib.chdir("../base"):
+            self.partita(*search, code=1)
+        self.assertIn("as in the base", self.text("regress", "--base=../base"))
 
     def test_bad_input(self) -> None:
         for words, reason in ((["--base=."], "another checkout"), (["--base=none"], "directory"),
