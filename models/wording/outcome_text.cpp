@@ -193,10 +193,13 @@ std::vector<std::string> operation_lines(const keyed<keyed<std::uint64_t>>& func
 
 namespace {
 
-/// Two commands grant the excuse `baseline`, and its subject is the option that each has for it.
+/// Two commands grant the excuse `baseline`, each with its own option, which is the subject.
 std::string option_of(const excused_trials& entry) {
-    if (entry.id != excuse::baseline || entry.subjects.size() != 1) return option_against(entry.id);
-    return "leave out --" + entry.subjects.front();
+    for (const std::string each : {"base", "baseline"}) {
+        if (entry.id == excuse::baseline && entry.subjects == std::vector{each})
+            return "leave out --" + each;
+    }
+    return option_against(entry.id);
 }
 
 }  // namespace
