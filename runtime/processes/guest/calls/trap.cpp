@@ -270,6 +270,7 @@ void enter_kernel(thread& self, const siginfo_t& details, const ucontext_t& cont
                                     self.registers[REG_RAX], direct_entry(on_direct_call));
         begin_call(self);
     } else if (!emulate_cycle_counter(self, details)) {
+        end_dump_at_fault(self);
         deliver_fault(self, details);
     }
     count_entry(self);

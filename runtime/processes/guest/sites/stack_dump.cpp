@@ -74,6 +74,10 @@ bool begin_dump(thread& self) {
     return true;
 }
 
+void end_dump_at_fault(const thread& self) {
+    if (dump->printer == &self) end_dump(self);
+}
+
 void follow_dump(const thread& self) {
     constexpr long standard_error = 2;
     constexpr std::size_t piece_bytes_max = 64 << 10;

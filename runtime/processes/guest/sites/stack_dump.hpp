@@ -14,5 +14,8 @@ bool takes_dump(thread&);
 bool begin_dump(thread&);
 /// Call when the thread enters a system call.
 void follow_dump(const thread&);
+/// Call when an instruction of the thread faults. After it has printed, Python 3.13 crashes in its
+/// clean-up if the thread lacks the interpreter's lock.
+void end_dump_at_fault(const thread&);
 
 }  // namespace partita::guest
