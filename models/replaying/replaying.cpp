@@ -116,10 +116,7 @@ assertion_counts search_for_failure(const catalog& systems, const stored_schedul
     const application& app = result.app.value();
     const trial_report first = result.outcome.report;
     const auto is_skipped = [&](const trial_report& report) {
-        const auto is_same = [&](const violation& it) {
-            return same_failure(report.violation.value(), it);
-        };
-        return !is_same(finding.violation) && std::ranges::any_of(depth.skipped, is_same);
+        return has_skipped_failure(report, finding.violation, depth.skipped);
     };
     std::optional<whole_test> whole;
     const bool may_hold = first.verdict != verdict::violated || is_skipped(first);

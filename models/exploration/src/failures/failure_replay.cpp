@@ -91,11 +91,7 @@ class failure_search {
     };
 
     [[nodiscard]] bool is_skipped(const trial_report& report) const {
-        const auto is_same = [&](const violation& it) {
-            return same_failure(report.violation.value(), it);
-        };
-        return report.verdict == verdict::violated && !is_same(stored_.violation) &&
-               std::ranges::any_of(options_.skipped, is_same);
+        return has_skipped_failure(report, stored_.violation, options_.skipped);
     }
 
     void observe(const schedule& input, const trial_report& report) {
@@ -295,6 +291,15 @@ class failure_search {
 
 }  // namespace
 }  // namespace detail
+
+bool has_skipped_failure(const trial_report& report, const violation& stored,
+                         const std::vector<violation>& skipped) {
+    const auto is_same = [&](const violation& it) {
+        return same_failure(report.violation.value(), it);
+    };
+    return report.verdict == verdict::violated && !is_same(stored) &&
+           std::ranges::any_of(skipped, is_same);
+}
 
 failure_replay replay_failure(const application& app, const stored_failure& stored, runner& trials,
                               const failure_replay_options& options) {

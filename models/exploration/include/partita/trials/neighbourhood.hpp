@@ -38,6 +38,10 @@ struct failure_replay_options {
     std::vector<violation> skipped{};
 };
 
+/// Whether a trial has ended at one of the `skipped` failures, and not at the stored one.
+[[nodiscard]] bool has_skipped_failure(const trial_report&, const violation& stored,
+                                       const std::vector<violation>& skipped);
+
 struct failure_replay {
     replay_outcome result;
     assertion_counts assertions;  ///< of all its trials
