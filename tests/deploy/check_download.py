@@ -97,6 +97,14 @@ class Anywhere(DownloadCase):
                      "--", "sh", "-c", "echo new > a"], VIOLATED)
         self.assertIn("as in the base", self.output(["./partita", "regress", "--base", "base"]))
 
+    def test_it_masks_a_secret_but_not_its_own_words(self):
+        secrets = {"TOKEN": "Kq7wz9Xv2pLm4Rt8", "MODE": "violated"}
+        report = self.output(
+            ["./partita", "explore", *(f"--env=secret:{it}" for it in secrets), "--", "sh", "-c",
+             'echo "refused $TOKEN" >&2; exit 1'], VIOLATED, env=os.environ | secrets)
+        self.assertRegex(report, r"refused\s+{secret:TOKEN}")
+        self.assertIn("verdict: violated", report)
+
     def test_printed_commands_name_the_launcher(self):
         report = self.output(["./partita", "exhaust", "lampson-2pc"], VIOLATED)
         self.assertIn("replay: ./partita replay ", report)

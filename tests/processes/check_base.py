@@ -12,7 +12,7 @@ import sys
 import unittest
 import unittest.mock
 
-from cluster_case import ClusterCase, write
+from cluster_case import SERVER, ClusterCase, write
 
 BUGGY, FIXED = (os.path.abspath(sys.argv.pop(1)) for _ in range(2))
 FEW = "--neighbours=40"
@@ -182,6 +182,54 @@ class Programs(BaseCase):
         for words, reason in ((["--base=."], "another checkout"), (["--base=none"], "directory"),
                               (["--base=../base", "--set=a=b"], "one of the two")):
             self.assertIn(reason, self.text("regress", *words, code=2))
+
+
+class Causes(BaseCase):
+    """An illegal history has the same words, whichever bug has caused it."""
+
+    def store_loss(self, forgetful: str, other: str) -> None:
+        """Stores a counterexample of two servers, of which one drops its data at a restart."""
+        hosts = sorted((forgetful, other))
+        write("server.py", SERVER)
+        write("read.py", "import json, socket, sys",
+              "print(json.dumps(dict(process=0, type='invoke', f='read', value=None)))",
+              "answers = [socket.create_connection((it, 7)).recv(99) for it in sys.argv[1:]]",
+              "kept = answers.count(b'kept')",
+              "print(json.dumps(dict(process=0, type='ok', f='read', value=kept)))")
+        write("serve", f"if [ -e started ] && [ $1 = {forgetful} ]; then rm data; fi",
+              "touch started; sync", "exec python3 server.py")
+        self.cluster(*(f"setup {it}: sh -c 'printf kept > data; sync'" for it in hosts),
+                     *(f"node {it}: sh serve {it}" for it in hosts), "client: sleep 9",
+                     f"final: sh -c 'sleep 5; python3 read.py {' '.join(hosts)}'",
+                     "check: register initial=2")
+        self.stored(write("a.schedule", "partita schedule 1", "app processes cluster=a.cluster",
+                          "sleep 3", f"fault kill {forgetful}", f"fault restart {forgetful}"))
+
+    def compare_losses(self, in_base: str, in_change: str, code: int) -> str:
+        with contextlib.chdir("../base"):
+            self.store_loss(in_base, in_change)
+        self.store_loss(in_change, in_base)
+        return self.text("regress", "--base=../base", FEW, code=code)
+
+    def test_a_loss_on_another_kind_of_server_excuses_nothing(self) -> None:
+        self.assertIn("reproduces, NEW", self.compare_losses("cache", "db", code=1))
+
+    def test_a_loss_on_another_replica_is_the_same_bug(self) -> None:
+        self.assertIn("as in the base", self.compare_losses("db1", "db2", code=0))
+
+
+class Secrets(BaseCase):
+    def test_a_secret_is_masked_and_does_not_make_a_failure_new(self) -> None:
+        value = "Kq7wz9Xv2pLm4Rt8"
+        self.enterContext(unittest.mock.patch.dict(os.environ, TOKEN=value))
+        for directory in "../base", ".":
+            write(f"{directory}/fail", 'echo "error: $TOKEN was refused" >&2', "exit 1")
+        self.partita("explore", "--env=secret:TOKEN", "--", "sh", "fail", code=1)
+        text = self.partita("regress", "--base=../base", "--json")
+        self.assertNotIn(value, text)
+        entry, = json.loads(text)
+        self.assertTrue(entry["in_base"])
+        self.assertIn("{secret:TOKEN}", entry["failing_schedule"])
 
 
 class Actors(BaseCase):
