@@ -10,6 +10,7 @@
 #include <models/replaying/application_files.hpp>
 #include <models/replaying/files.hpp>
 #include <models/replaying/schedule_source.hpp>
+#include <models/suites/test_place.hpp>
 #include <models/suites/test_suite.hpp>
 #include <models/wording/json_report.hpp>
 #include <partita/corpus/corpus.hpp>
@@ -51,8 +52,10 @@ schedule with_stalls_by_function(schedule input) {
 /// A flaky test fails in other ways with other seeds, and is still the same test.
 std::string key_of(const schedule& input, const violation& problem) {
     const auto test = test_of(input);
-    return test ? "test " + test->first + '\0' + test->second
-                : signature_of(with_stalls_by_function(input), problem);
+    if (!test) return signature_of(with_stalls_by_function(input), problem);
+    const test_place place = place_of(input);
+    return "test " + test->first + '\0' + test->second + '\0' + place.directory + '\0' +
+           place.program;
 }
 
 /// Requires: the two have one key. All tests of an unknown runner have one name.

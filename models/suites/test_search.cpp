@@ -8,6 +8,7 @@
 #include <models/replaying/counterexamples.hpp>
 #include <models/replaying/replaying.hpp>
 #include <models/searching/exploration.hpp>
+#include <models/suites/test_place.hpp>
 #include <models/wording/failure.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/text/duration.hpp>
@@ -279,6 +280,8 @@ void test_search::replay(test_findings& findings) const {
             continue;
         }
         if (!result.reproduces()) {
+            // The test that has failed was not run, so its failure is neither fixed nor stale.
+            if (is_of_namesake(each.schedule, entries[index].schedule)) continue;
             const bool is_fixed = status_of(result) == counterexample_status::fixed;
             (is_fixed ? findings.fixed_ids : findings.stale_ids).push_back(each.id);
             if (is_fixed) findings.fixed_failures.push_back(each.violation);

@@ -309,6 +309,41 @@ class StoredFailures(ListedCase):
         self.assertEqual(list(pathlib.Path().glob(".partita/progress-*")), [])
 
 
+class Namesakes(SuiteCase):
+    """Two suites each have a test `smoke`, and only that of the client fails."""
+
+    def setUp(self):
+        super().setUp()
+        for directory, code in ("client", 1), ("server", 0):
+            write(f"{directory}/CTestTestfile.cmake", "add_test(smoke /bin/sh check)")
+            write(f"{directory}/check", f"exit {code}")
+
+    def fixed_by(self, directory, code):
+        self.search("--", "ctest", "--test-dir", directory, code=code, trials=60)
+        return self.result["fixed"]
+
+    def test_a_pass_of_one_is_no_fix_of_the_other(self):
+        self.fixed_by("client", 1)
+        self.assertEqual(self.fixed_by("server", 0), [])
+        self.assertNotIn("fixed", self.partita("corpus", "list"))
+        write("client/check", "exit 0")
+        self.assertEqual(self.fixed_by("client", 0), ["smoke"])
+
+    def test_a_test_that_has_moved_can_be_fixed(self):
+        self.fixed_by("client", 1)
+        os.rename("client", "frontend")
+        write("frontend/check", "exit 0")
+        self.assertEqual(self.fixed_by("frontend", 0), ["smoke"])
+
+    def test_a_baseline_with_one_does_not_excuse_the_other(self):
+        write("server/check", "exit 1")
+        for directory in "client", "server":
+            write("a.campaign", f"test --trials 5 -- ctest --test-dir {directory}")
+            self.partita("campaign", "run", "a.campaign", f"--out={directory}.db", code=1)
+        self.partita("campaign", "gate", "client.db", "--baseline=client.db")
+        self.partita("campaign", "gate", "server.db", "--baseline=client.db", code=1)
+
+
 class Go(SuiteCase):
     def test_a_module_is_built_searched_and_explained(self):
         write("go.mod", "module shop", "go 1.19")
