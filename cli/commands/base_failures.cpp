@@ -1,11 +1,13 @@
 #include "base_failures.hpp"
 
 #include <algorithm>
+#include <cstdlib>
 #include <map>
 
 #include <cli/campaign/working_directory.hpp>
 #include <cli/report/failure.hpp>
 #include <models/replaying/files.hpp>
+#include <models/suites/test_place.hpp>
 #include <models/suites/test_suite.hpp>
 #include <partita/text/own_program.hpp>
 #include <partita/text/program_failure.hpp>
@@ -66,8 +68,19 @@ stored_schedule as_input_of_base(const session& invocation, const stored_schedul
     return as_stored(entry, input.name, {});
 }
 
-/// Two programs can fail with the same words.
+/// A replay falls back on this variable if a directory of its own search path is missing.
+std::optional<std::string> search_path_in_base(const checkouts& paths) {
+    const char* const own = std::getenv("PATH");  // NOLINT(concurrency-mt-unsafe)
+    if (own == nullptr) return std::nullopt;
+    std::string moved = own;
+    move_paths(moved, paths);
+    return moved;
+}
+
+/// Two programs can fail with the same words, and two suites can have a test of the same name. The
+/// command of a test varies with the tests that run together with it.
 bool runs_same_system(const schedule& left, const schedule& right) {
+    if (is_of_named_test(left)) return place_of(left) == place_of(right);
     const auto is_equal = [&](const std::string& name) {
         const auto value_in = [&](const schedule& input) {
             const auto found = input.application.parameters.find(name);
@@ -171,7 +184,8 @@ std::vector<bool> occur_in_base(const session& invocation,
         plain_runs[own] = inputs.size();
         inputs.push_back(without_faults(inputs[own]));
     }
-    const std::vector<replayed> replays = replay_in(invocation, command, inputs, options.arguments);
+    const std::vector<replayed> replays =
+        replay_in(invocation, command, inputs, options.arguments, search_path_in_base(paths));
     const auto is_meaningful = [&](std::size_t index) {
         return !plain_runs.contains(index) || !replays[plain_runs.at(index)].reproduces();
     };
@@ -180,8 +194,7 @@ std::vector<bool> occur_in_base(const session& invocation,
     for (std::size_t own = 0; own < failures.size(); ++own) {
         for (std::size_t other = 0; other < compared && !is_old[own]; ++other) {
             if (!is_meaningful(other) ||
-                (!is_of_named_test(inputs[own].schedule) &&
-                 !runs_same_system(inputs[own].schedule, inputs[other].schedule)))
+                !runs_same_system(inputs[own].schedule, inputs[other].schedule))
                 continue;
             const bool is_exact = failures[own].replay.outcome.fit == replay_fit::exact &&
                                   replays[other].outcome.fit == replay_fit::exact;

@@ -74,7 +74,8 @@ std::string output_of(const std::string& command) {
 
 std::vector<replayed> replay_in(const session& invocation, const std::vector<std::string>& command,
                                 const std::vector<stored_schedule>& inputs,
-                                const std::vector<std::string>& options) {
+                                const std::vector<std::string>& options,
+                                const std::optional<std::string>& search_path) {
     if (interruptions::came() != 0) throw interrupted{};
     const std::string& program = command.back();
     const temporary_directory scratch;
@@ -93,8 +94,9 @@ std::vector<replayed> replay_in(const session& invocation, const std::vector<std
     words.front() = as_operand(words.front());
     words.insert(words.end(), {"regress", "--json", "--from", scratch.path().string()});
     words.insert(words.end(), options.begin(), options.end());
+    const std::string variable = search_path ? "PATH=" + shell_line({*search_path}) + " " : "";
     const std::string output =
-        output_of(shell_line(words) + " </dev/null 2>" + shell_line({errors}));
+        output_of(variable + shell_line(words) + " </dev/null 2>" + shell_line({errors}));
     if (interruptions::came() != 0) throw interrupted{};
     auto answers = read_json(output, program, {}, [](const json_reader& all) {
         std::vector<replayed> replays;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -10,11 +11,12 @@ namespace partita::cli {
 
 /// Replays the schedules through the command line of another build, which must also use
 /// run_program. `command` has the words that start it, and `options` are further words for its
-/// `regress`. Returns the results in order. Throws failure if that is not possible, and interrupted
-/// after a signal.
+/// `regress`. `search_path` replaces its PATH. Returns the results in order. Throws failure if that
+/// is not possible, and interrupted after a signal.
 [[nodiscard]] std::vector<replayed> replay_in(const session&,
                                               const std::vector<std::string>& command,
                                               const std::vector<stored_schedule>&,
-                                              const std::vector<std::string>& options = {});
+                                              const std::vector<std::string>& options = {},
+                                              const std::optional<std::string>& search_path = {});
 
 }  // namespace partita::cli

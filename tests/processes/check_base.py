@@ -178,6 +178,22 @@ class Programs(BaseCase):
             self.partita(*search, code=1)
         self.assertIn("as in the base", self.text("regress", "--base=../base"))
 
+    def test_a_test_of_another_suite_excuses_nothing(self) -> None:
+        for checkout, suite in ("../base", "client"), (".", "server"):
+            with contextlib.chdir(checkout):
+                write(f"{suite}/CTestTestfile.cmake", "add_test(smoke /bin/false)")
+                self.partita("test", "--once", "--", "ctest", "--test-dir", suite, code=1)
+        self.assertIn("NEW", self.text("regress", "--base=../base", code=1))
+
+    def test_the_search_path_does_not_lead_back_if_the_base_lacks_its_directory(self) -> None:
+        build(".", RACE)
+        os.renames("shop", "bin/shop")
+        with unittest.mock.patch.dict(os.environ, PATH=f"{os.getcwd()}/bin:/usr/bin:/bin"):
+            self.search("shop")
+            self.assertEqual(self.compare(1), {"visitors": False})
+            shutil.copytree("bin", "../base/bin")
+            self.assertEqual(self.compare(0), {"visitors": True})
+
     def test_bad_input(self) -> None:
         for words, reason in ((["--base=."], "another checkout"), (["--base=none"], "directory"),
                               (["--base=../base", "--set=a=b"], "one of the two")):
