@@ -36,7 +36,7 @@ test_place place_of(const schedule& input) {
             .program = own_program_in(parameter_or(input, "command", ""))};
 }
 
-bool is_of_namesake(const schedule& stored, const schedule& present) {
+bool is_of_other_suite(const schedule& stored, const schedule& present) {
     const test_place place = place_of(stored);
     std::error_code ignored;
     return place != place_of(present) && std::filesystem::exists(place.directory, ignored) &&

@@ -19,6 +19,6 @@ struct test_place {
 
 /// Whether a stored failure belongs to another test of the same name. If its place no longer
 /// exists, the test has only moved.
-[[nodiscard]] bool is_of_namesake(const schedule& stored, const schedule& present);
+[[nodiscard]] bool is_of_other_suite(const schedule& stored, const schedule& present);
 
 }  // namespace partita::engine

@@ -281,7 +281,7 @@ void test_search::replay(test_findings& findings) const {
         }
         if (!result.reproduces()) {
             // The test that has failed was not run, so its failure is neither fixed nor stale.
-            if (is_of_namesake(each.schedule, entries[index].schedule)) continue;
+            if (is_of_other_suite(each.schedule, entries[index].schedule)) continue;
             const bool is_fixed = status_of(result) == counterexample_status::fixed;
             (is_fixed ? findings.fixed_ids : findings.stale_ids).push_back(each.id);
             if (is_fixed) findings.fixed_failures.push_back(each.violation);

@@ -309,7 +309,7 @@ class StoredFailures(ListedCase):
         self.assertEqual(list(pathlib.Path().glob(".partita/progress-*")), [])
 
 
-class Namesakes(SuiteCase):
+class SameNames(SuiteCase):
     """Two suites each have a test `smoke`, and only that of the client fails."""
 
     def setUp(self):
