@@ -44,12 +44,12 @@ function(partita_add_tests name)
     elseif(name STREQUAL tcp)
         # These tests use private headers of the library for programs.
         target_link_libraries(${target} PRIVATE partita::processes partita::process_cluster)
-        target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR}/runtime/processes/src)
+        target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR}/sim/linux/src)
     elseif(name STREQUAL programs)
         # These tests use the private headers of all that searches and judges programs.
         target_link_libraries(
             ${target} PRIVATE partita::process_cluster partita::workloads partita::test_lists)
-        foreach(folder IN ITEMS runtime/processes/src models/exploration/src models/programs/search
+        foreach(folder IN ITEMS sim/linux/src models/exploration/src models/programs/search
                                 models/programs/cluster/src)
             target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR}/${folder})
         endforeach()
@@ -185,7 +185,7 @@ if(PARTITA_FUZZERS)
         if(target STREQUAL requests_fuzzer)
             target_link_libraries(${target} PRIVATE partita::processes)
             target_include_directories(
-                ${target} PRIVATE ${PROJECT_SOURCE_DIR}/runtime/processes/src)
+                ${target} PRIVATE ${PROJECT_SOURCE_DIR}/sim/linux/src)
         endif()
         target_link_options(${target} PRIVATE -fsanitize=fuzzer)
         set_target_properties(

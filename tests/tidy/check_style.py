@@ -34,8 +34,8 @@ USES = {
     "schedules": set(),
     "runtime": set(),
     "runtime/discovery": {"runtime"},
-    "runtime/images": set(),
-    "runtime/processes": {"runtime", "images"},
+    "sim/linux/images": set(),
+    "sim/linux": {"runtime", "images"},
     "runtime/sockets": {"runtime"},
     "runtime/sqlite": {"runtime"},
     "sim": {"runtime", "schedules"},
@@ -101,12 +101,12 @@ SEAM_HEADERS = ("models/trials/include/partita/trials/application.hpp",
                 "models/trials/include/partita/trials/programs.hpp")
 
 # Paths that may use clocks, threads and the environment.
-OUTSIDE = ("runtime/sockets/src/", "runtime/discovery/", "runtime/processes/guest/",
-           "runtime/images/", "models/programs/compose/src/compose_file.cpp",
-           "text/src/secret_variables.cpp", "runtime/processes/src/machine/guest_process.cpp",
-           "runtime/processes/src/machine/launch.cpp",
-           "runtime/processes/src/machine/cycle_counter.cpp",
-           "runtime/processes/src/machine/surroundings.cpp",
+OUTSIDE = ("runtime/sockets/src/", "runtime/discovery/", "sim/linux/guest/",
+           "sim/linux/images/", "models/programs/compose/src/compose_file.cpp",
+           "text/src/secret_variables.cpp", "sim/linux/src/machine/guest_process.cpp",
+           "sim/linux/src/machine/launch.cpp",
+           "sim/linux/src/machine/cycle_counter.cpp",
+           "sim/linux/src/machine/surroundings.cpp",
            "examples/threads/", "models/workers/", "models/replaying/", "models/searching/",
            "models/exhausting/", "models/crash_states/", "models/suites/",
            "models/test_runners/")
@@ -121,12 +121,12 @@ THIRD_PARTIES = {
     "pugixml.hpp": ("cli/report/",),
     "boost/asio": ("runtime/sockets/src/",),
     "boost/": ("runtime/",),
-    "openssl/": ("runtime/sockets/src/", "corpus/src/", "runtime/processes/src/machine/",
-                 "runtime/images/src/"),
-    "archive": ("runtime/images/src/",),
+    "openssl/": ("runtime/sockets/src/", "corpus/src/", "sim/linux/src/machine/",
+                 "sim/linux/images/src/"),
+    "archive": ("sim/linux/images/src/",),
     "ares": ("runtime/discovery/",),
-    "nghttp2/": ("runtime/processes/src/requests/",),
-    "http_parser.h": ("runtime/processes/src/requests/",),
+    "nghttp2/": ("sim/linux/src/requests/",),
+    "http_parser.h": ("sim/linux/src/requests/",),
     "zstd": ("runtime/sockets/src/",),
     "xxhash": ("runtime/sockets/src/",),
     "sqlite3.h": ("corpus/src/", "runtime/sqlite/src/", "models/applications/src/sqlite/"),
@@ -301,7 +301,7 @@ def include_findings(path, raw_lines):
         # Tests and benchmarks may include private headers.
         if foreign and top != "bench" and not path.startswith(f"tests/{foreign.group(1)}/"):
             yield number, f"{name} is another folder's own; include a public header"
-        own_layer = re.match(r"runtime/processes/guest/(\w+)/", path)
+        own_layer = re.match(r"sim/linux/guest/(\w+)/", path)
         layer = re.match(r"\.\./(\w+)/", name)
         if own_layer and layer and layer[1] not in GUEST_LAYERS[:GUEST_LAYERS.index(own_layer[1])]:
             yield number, f"{own_layer[1]} must not include {name}, which is not below it"
@@ -457,8 +457,8 @@ def self_cases():
     yield "include", False, "tests/sim/a_test.cpp", "#include <partita/cli/program.hpp>"
     yield "include", True, "cli/report/a.cpp", "#include <cli/options/declaration.hpp>"
     yield "include", True, "models/searching/a.cpp", "#include <cli/report/terminal.hpp>"
-    yield "layer", True, "runtime/processes/guest/tasks/a.cpp", '#include "../files/pipe.hpp"'
-    yield "layer", False, "runtime/processes/guest/net/a.cpp", '#include "../files/pipe.hpp"'
+    yield "layer", True, "sim/linux/guest/tasks/a.cpp", '#include "../files/pipe.hpp"'
+    yield "layer", False, "sim/linux/guest/net/a.cpp", '#include "../files/pipe.hpp"'
     yield "seam", True, "cli/report/a.cpp", "if (app.runs_programs) f();"
     yield "seam", False, "models/programs/trial/a.cpp", "if (app.runs_programs) f();"
     yield "umbrella", True, "sim/src/a.cpp", "#include <partita/partita.hpp>"

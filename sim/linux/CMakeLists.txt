@@ -1,3 +1,5 @@
+# The Linux that unchanged programs see: the guest kernel, and the machines that drive it.
+add_subdirectory(images)
 partita_add_library(
     processes WARM PUBLIC partita::actors partita::images
     PRIVATE Zydis::Zydis PkgConfig::libdw PkgConfig::libnghttp2 Library::http_parser
@@ -37,7 +39,7 @@ function(partita_add_guest_unit unit)
         OUTPUT ${unit}.o DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/${unit}.cpp DEPFILE ${unit}.d VERBATIM
         COMMAND ${CMAKE_CXX_COMPILER_LAUNCHER} ${CMAKE_CXX_COMPILER} ${guest_flags}
                 -I${CMAKE_CURRENT_SOURCE_DIR} -I${PROJECT_SOURCE_DIR}/text/include
-                -I${PROJECT_SOURCE_DIR}/runtime/images/include
+                -I${PROJECT_SOURCE_DIR}/sim/linux/images/include
                 -MD -MF ${unit}.d -c ${unit}.cpp -o ${unit}.o)
     list(APPEND guest_objects ${unit}.o)
     return(PROPAGATE guest_sources guest_objects)
