@@ -50,7 +50,7 @@ function(partita_add_tests name)
         target_link_libraries(
             ${target} PRIVATE partita::process_cluster partita::workloads partita::test_lists)
         foreach(folder IN ITEMS sim/linux/src models/exploration/src models/programs/search
-                                models/programs/cluster/src)
+                                entrances/cluster/src)
             target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR}/${folder})
         endforeach()
     elseif(name STREQUAL cli OR NOT TARGET partita::${name})

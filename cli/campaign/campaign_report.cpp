@@ -7,11 +7,11 @@
 #include <cli/options/reproduction.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/searches/search_report.hpp>
+#include <entrances/suites/test_place.hpp>
+#include <entrances/suites/test_suite.hpp>
 #include <models/replaying/application_files.hpp>
 #include <models/replaying/files.hpp>
 #include <models/replaying/schedule_source.hpp>
-#include <models/suites/test_place.hpp>
-#include <models/suites/test_suite.hpp>
 #include <models/wording/json_report.hpp>
 #include <partita/corpus/corpus.hpp>
 #include <partita/faults/thread_site.hpp>

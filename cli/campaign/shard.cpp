@@ -15,14 +15,14 @@
 #include <partita/trials/host_names.hpp>
 #include <partita/workers/interruptions.hpp>
 
+#include <entrances/suites/failure_words.hpp>
+#include <entrances/suites/first_run.hpp>
+#include <entrances/suites/group_search.hpp>
 #include <models/exhausting/exhaustion.hpp>
 #include <models/replaying/input_files.hpp>
 #include <models/searching/continuing.hpp>
 #include <models/searching/exploration.hpp>
 #include <models/searching/findings.hpp>
-#include <models/suites/failure_words.hpp>
-#include <models/suites/first_run.hpp>
-#include <models/suites/group_search.hpp>
 
 namespace partita::cli {
 namespace {

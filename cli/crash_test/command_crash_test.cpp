@@ -9,7 +9,7 @@
 #include <cli/report/terminal.hpp>
 #include <cli/searches/crash_test_options.hpp>
 #include <cli/searches/search_report.hpp>
-#include <models/crash_states/crash_search.hpp>
+#include <entrances/crash_test/crash_search.hpp>
 #include <models/searching/findings.hpp>
 #include <models/wording/json_report.hpp>
 #include <models/wording/outcome_text.hpp>

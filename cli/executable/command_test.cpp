@@ -5,8 +5,8 @@
 #include <cli/suites/suite_pages.hpp>
 #include <cli/suites/suite_progress_line.hpp>
 #include <cli/suites/suite_report.hpp>
+#include <entrances/suites/runners/listing.hpp>
 #include <models/replaying/files.hpp>
-#include <models/test_runners/listing.hpp>
 #include <models/wording/outcome_text.hpp>
 #include <partita/processes/dates.hpp>
 #include <partita/processes/threads.hpp>

@@ -1,7 +1,7 @@
 #include <cli/crash_test/command_crash_test.hpp>
 #include <cli/full/full_parts.hpp>
 #include <cli/report/terminal.hpp>
-#include <models/test_runners/listing.hpp>
+#include <entrances/suites/runners/listing.hpp>
 #include <partita/applications/crash_test.hpp>
 #include <partita/applications/maelstrom.hpp>
 #include <partita/applications/processes.hpp>

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include <cli/options/trial_options.hpp>
-#include <models/crash_states/crash_options.hpp>
+#include <entrances/crash_test/crash_options.hpp>
 
 /// The options of `partita crash-test`, and of such a line in a campaign.
 namespace partita::cli {

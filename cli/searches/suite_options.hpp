@@ -7,7 +7,7 @@
 #include <cli/options/declaration.hpp>
 #include <cli/options/plan_options.hpp>
 #include <cli/options/trial_options.hpp>
-#include <models/suites/test_suite.hpp>
+#include <entrances/suites/test_suite.hpp>
 
 /// The options of `partita test`, and of such a line in a campaign.
 namespace partita::cli {

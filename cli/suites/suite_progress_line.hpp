@@ -3,7 +3,7 @@
 #include <set>
 #include <string>
 
-#include <models/suites/suite_run.hpp>
+#include <entrances/suites/suite_run.hpp>
 
 namespace partita::cli {
 

@@ -8,8 +8,8 @@
 #include <cli/options/reproduction.hpp>
 #include <cli/report/junit.hpp>
 #include <cli/searches/search_report.hpp>
+#include <entrances/suites/failure_words.hpp>
 #include <models/searching/sensitivity.hpp>
-#include <models/suites/failure_words.hpp>
 #include <models/wording/json_report.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/text/duration.hpp>

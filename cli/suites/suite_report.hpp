@@ -4,7 +4,7 @@
 
 #include <cli/searches/search_options.hpp>
 #include <cli/searches/suite_options.hpp>
-#include <models/suites/suite_run.hpp>
+#include <entrances/suites/suite_run.hpp>
 
 /// The result of `partita test` in its three forms.
 namespace partita::cli {

@@ -6,7 +6,7 @@ import sys
 root = pathlib.Path(sys.argv[1])
 table = root / "schedules/src/excuses.cpp"
 rows = re.findall(r'excuse_row\{\s*excuse::(\w+),\s*"([\w-]+)"', table.read_text())
-sources = "".join(it.read_text() for folder in ("models", "cli")
+sources = "".join(it.read_text() for folder in ("models", "engine", "entrances", "cli")
                   for it in (root / folder).rglob("*.cpp"))
 listed = set(re.findall(r"^\| `([\w-]+)` \|", (root / "docs/excuses.md").read_text(), re.MULTILINE))
 problems = [f"no rule grants {name}" for value, name in rows

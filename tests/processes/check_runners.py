@@ -1,4 +1,4 @@
-"""check_runners.py PARTITA [TEST...]: the contract of models/test_runners/runner.hpp.
+"""check_runners.py PARTITA [TEST...]: the contract of entrances/suites/runners/runner.hpp.
 
 Each class has one project with the same tests, as far as its runner can express them:
 

@@ -5,8 +5,8 @@
 
 #include <gtest/gtest.h>
 
-#include <models/suites/test_company.hpp>
-#include <models/test_lists/runner_report.hpp>
+#include <entrances/suites/lists/runner_report.hpp>
+#include <entrances/suites/test_company.hpp>
 
 namespace partita::engine::suite_rules_test {
 

@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
+#include <entrances/suites/suite_run.hpp>
 #include <models/searching/search.hpp>
-#include <models/suites/suite_run.hpp>
 #include <partita/trials/violation_kinds.hpp>
 
 #include "recorded_reports.hpp"

@@ -47,8 +47,8 @@ USES = {
     "models/exploration": TRIALS,
     "models/asking": TRIALS,
     "models/applications": TRIALS | {"sqlite"},
-    "models/test_lists": TRIALS,
-    "models/test_runners": TRIALS | {"test_lists", "processes", "images"},
+    "entrances/suites/lists": TRIALS,
+    "entrances/suites/runners": TRIALS | {"test_lists", "processes", "images"},
     "models/programs": TRIALS | {"applications", "processes", "images", "test_lists",
                                  "test_runners"},
     "models/workers": TRIALS,
@@ -57,8 +57,8 @@ USES = {
     "models/explaining": TRIALS | {"corpus", "workers", "wording", "replaying"},
     "models/searching": TRIALS | {"corpus", "workers", "wording", "replaying"},
     "models/exhausting": ENGINE,
-    "models/crash_states": ENGINE | {"applications"},
-    "models/suites": ENGINE | {"test_lists"},
+    "entrances/crash_test": ENGINE | {"applications"},
+    "entrances/suites": ENGINE | {"test_lists"},
     "cli/report": COMMANDS,
     "cli/options": COMMANDS | {"report"},
     "cli/why": COMMANDS | {"report", "options"},
@@ -102,14 +102,14 @@ SEAM_HEADERS = ("models/trials/include/partita/trials/application.hpp",
 
 # Paths that may use clocks, threads and the environment.
 OUTSIDE = ("runtime/sockets/src/", "runtime/discovery/", "sim/linux/guest/",
-           "sim/linux/images/", "models/programs/compose/src/compose_file.cpp",
+           "sim/linux/images/", "entrances/compose/src/compose_file.cpp",
            "text/src/secret_variables.cpp", "sim/linux/src/machine/guest_process.cpp",
            "sim/linux/src/machine/launch.cpp",
            "sim/linux/src/machine/cycle_counter.cpp",
            "sim/linux/src/machine/surroundings.cpp",
            "examples/threads/", "models/workers/", "models/replaying/", "models/searching/",
-           "models/exhausting/", "models/crash_states/", "models/suites/",
-           "models/test_runners/")
+           "models/exhausting/", "entrances/crash_test/", "entrances/suites/",
+           "entrances/suites/runners/")
 
 # The folders of the guest kernel. Each may include only earlier ones.
 GUEST_LAYERS = ("base", "host", "tasks", "files", "tree", "net", "memory", "sites", "async",

@@ -1,0 +1,151 @@
+#include "tests_actor.hpp"
+
+#include <algorithm>
+#include <deque>
+#include <set>
+#include <utility>
+
+#include <entrances/suites/runners/following.hpp>
+#include <entrances/suites/runners/plugin.hpp>
+#include <partita/runtime/context_access.hpp>
+#include <partita/runtime/machine_port.hpp>
+#include <partita/runtime/node.hpp>
+
+#include "job_reports.hpp"
+#include "operations/operated_actor.hpp"
+#include "test_lines.hpp"
+#include "test_tracker.hpp"
+
+namespace partita::detail {
+namespace {
+
+class tests_actor final : public operated_actor {
+   public:
+    tests_actor(cluster_actor_options options, supervised_resources& resources)
+        : operated_actor(*options.cluster, options.host.program, options.host.address.node,
+                         resources),
+          options_(std::move(options)),
+          resources_(resources) {}
+
+    void on_start(context& self) override {
+        accept_orders(self);
+        if (options_.check) self.note(*options_.check);
+    }
+
+    handling on_envelope(context& self, const envelope& message) override {
+        if (receive_order(self, message)) return handling::handled;
+        const message_type& type = *message.type;
+        if (type == message_type_of<start_client>) {
+            if (!is_booted_) start(self);
+        } else if (type == message_type_of<repeat_client>) {
+            start(self);
+        } else if (type == message_type_of<stop_tests>) {
+            if (is_program_running())
+                context_access::node_of(self).machine()->control(program_action::kill, {});
+        } else if (type == message_type_of<inspect_waits>) {
+            note_waits(self, inspect_program(self));
+        } else {
+            if (carries_data(type)) {
+                resources_.last_data[self.node()] = self.now();
+                ++resources_.replies;
+                resources_.has_acknowledged = true;
+            }
+            return process_actor::on_envelope(self, message);
+        }
+        return handling::handled;
+    }
+
+   private:
+    [[nodiscard]] const std::string& name() const { return options_.host.address.name; }
+
+    void boot_once(context& self) override {
+        if (std::exchange(is_booted_, true)) return;
+        boot(self);
+        resources_.has_used_late_seed = true;
+        if (const std::uint64_t seed = resources_.parameters->number(late_seed_parameter);
+            seed != 0)
+            reseed(seed);
+    }
+
+    void start(context& self) override {
+        boot_once(self);
+        last_output_.clear();
+        tracker_.begin_run(self.now());
+        self.note(program_start{name()});
+        start_program(self);
+    }
+
+    void on_new_machine(context&) override {}
+
+    void on_line(context& self, output_stream stream, std::string_view line) override {
+        const auto& suite = options_.host.suite;
+        if (auto report = suite ? suite->read_report(line) : std::nullopt) {
+            tracker_.add(std::move(*report), self.now());
+        } else if (!suite || line != engine::suites::plugin_body) {
+            keep_last_output(last_output_, stream, line);
+        }
+        if (options_.logs) self.note(program_output{std::string(line)});
+    }
+
+    void on_end(context& self, const program_end& end) override {
+        const program_end whole = with_last_output(end, last_output_);
+        test_tracker::run_result run = tracker_.end_run(end.status == 0);
+        if (!options_.host.suite) run.skipped_tests.clear();
+        if (end.status != 0 && run.failed_tests.empty()) run.failed_tests = tests_in_output(end);
+        self.note(test_run_end{std::move(run.failed_tests),
+                               name() + " " + (run.reason.empty() ? whole.description : run.reason),
+                               std::move(run.skipped_tests)});
+        if (end.status != 0) attach_failure(self, whole, name(), name());
+        end_run(self);
+    }
+
+    /// For a runner that has no reports, or that a script starts.
+    [[nodiscard]] std::vector<std::string> tests_in_output(const program_end& end) const {
+        std::set<std::string> failed;
+        for (const reported_error& each : end.failure.errors) {
+            if (!each.test.empty()) failed.insert(each.test);
+        }
+        // Without all names, a new failure could hide behind the known ones.
+        if (failed.empty() || end.failure.omitted_digest != 0) return {name()};
+        return {failed.begin(), failed.end()};
+    }
+
+    void on_killed(context& self, const program_end&) override {
+        (void)tracker_.end_run(false);
+        self.note(test_run_end{{name()}, name() + " did not end"});
+        end_run(self);
+    }
+
+    /// For the rest of a trial, the first run is a client that always succeeds.
+    void end_run(context& self) {
+        if (std::exchange(has_run_, true)) return;
+        if (can_select_tests(*options_.cluster) && !tracker_.starts().empty()) {
+            resources_.test_starts = tracker_.starts();
+            resources_.test_starts.emplace_back("", self.now());  // no test runs from now on
+        }
+        self.note(program_exit{false, name() + " has ended its tests"});
+    }
+
+    cluster_actor_options options_;
+    supervised_resources& resources_;
+    std::deque<std::string> last_output_;
+    test_tracker tracker_;
+    bool is_booted_ = false;
+    bool has_run_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<behaviour> make_tests_actor(const node& host, cluster_actor_options options) {
+    supervised_resources& resources = resources_of(host);
+    if (const auto& suite = options.host.suite) {
+        const std::string& test = resources.parameters->value(only_test_parameter);
+        engine::test_launch launch =
+            suite->launch_of(test == "none" ? word_list{} : word_list{test});
+        options.host.program.command = std::move(launch.command);
+        options.host.program.selection = std::move(launch.selection);
+    }
+    return std::make_unique<tests_actor>(std::move(options), resources);
+}
+
+}  // namespace partita::detail

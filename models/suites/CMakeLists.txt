@@ -1,3 +1,0 @@
-# The tests of a suite: each is searched as a single program, within one budget.
-partita_add_library(
-    suites INTERNAL COLD PRECOMPILED trials PUBLIC partita::searching partita::test_lists)
