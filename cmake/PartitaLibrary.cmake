@@ -8,7 +8,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
     list(APPEND PARTITA_WARNINGS -Wno-dangling-reference -Wno-maybe-uninitialized)
 endif()
 
-# partita_add_library(NAME [INTERNAL] [WARM|COLD] [PRECOMPILED trials] [PART folder]
+# partita_add_library(NAME [INTERNAL] [WARM|COLD] [PRECOMPILED trials]
 #                     [PUBLIC target...] [PRIVATE target...] [PRIVATE_HEADERS target...])
 #
 # Builds the current folder as the static library partita::NAME, from include/**/*.hpp and
@@ -18,12 +18,10 @@ endif()
 #     WARM                a small part of each trial: compiled with PARTITA_WARM_OPTIMIZATION
 #     COLD                next to no part of a trial: compiled with PARTITA_COLD_OPTIMIZATION
 #     PRECOMPILED trials  precompile the application API as well as the standard headers
-#     PART folder         further sources and private headers
 #     PRIVATE_HEADERS     header-only libraries that users of the installed package do not need
 function(partita_add_library name)
     cmake_parse_arguments(
-        PARSE_ARGV 1 arg "INTERNAL;WARM;COLD" "PRECOMPILED;PART"
-        "PUBLIC;PRIVATE;PRIVATE_HEADERS")
+        PARSE_ARGV 1 arg "INTERNAL;WARM;COLD" "PRECOMPILED" "PUBLIC;PRIVATE;PRIVATE_HEADERS")
     set(include_root ${CMAKE_CURRENT_SOURCE_DIR}/include)
     if(arg_INTERNAL AND NOT EXISTS ${include_root})
         # Headers are next to the sources, and are included by their path: <cli/report/junit.hpp>.
@@ -37,12 +35,6 @@ function(partita_add_library name)
     if(sources)
         add_library(${target} STATIC ${sources})
         target_include_directories(${target} PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/src)
-        if(arg_PART)
-            cmake_path(ABSOLUTE_PATH arg_PART NORMALIZE)
-            file(GLOB_RECURSE part_sources CONFIGURE_DEPENDS ${arg_PART}/*.cpp)
-            target_sources(${target} PRIVATE ${part_sources})
-            target_include_directories(${target} PRIVATE ${arg_PART})
-        endif()
         target_link_libraries(${target} PRIVATE ${arg_PRIVATE})
         foreach(header_only IN LISTS arg_PRIVATE_HEADERS)
             target_link_libraries(${target} PRIVATE $<BUILD_INTERFACE:${header_only}>)

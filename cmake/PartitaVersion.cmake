@@ -27,7 +27,7 @@ else()
 endif()
 
 file(CONFIGURE OUTPUT ${output} @ONLY CONTENT [[
-#include <models/replaying/version.hpp>
+#include <engine/replaying/version.hpp>
 
 const char* const partita::engine::version_and_commit = "@version@ (@commit@)";
 ]])

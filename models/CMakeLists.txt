@@ -1,13 +1,7 @@
-# Checkers, trials, stock applications, test runners, programs and overlay experiments.
+# How a user describes an application and its properties; checkers, stock applications and studies.
 add_subdirectory(checkers)
 add_subdirectory(trials)
+add_subdirectory(histories)
+add_subdirectory(asking)
 add_subdirectory(applications)
 add_subdirectory(studies)
-
-# The engine: it neither prints nor knows an option.
-add_subdirectory(workers)
-add_subdirectory(wording)
-add_subdirectory(replaying)
-add_subdirectory(explaining)
-add_subdirectory(searching)
-add_subdirectory(exhausting)

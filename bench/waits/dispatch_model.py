@@ -31,7 +31,7 @@ def read_log(file: Path) -> list[Trial]:
 
 
 def window_after(trials: int) -> int:
-    """As in models/exploration/src/trial_window.cpp."""
+    """As in engine/drawing/src/trial_window.cpp."""
     return max(min(max(trials // 3, 4), 48), min(trials // 16, 1024))
 
 

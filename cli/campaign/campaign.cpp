@@ -12,10 +12,10 @@
 #include <cli/searches/crash_test_options.hpp>
 #include <cli/searches/program_target.hpp>
 #include <cli/searches/search_options.hpp>
-#include <models/replaying/files.hpp>
-#include <models/replaying/input_files.hpp>
-#include <models/replaying/known_bugs.hpp>
-#include <models/replaying/stored_inputs.hpp>
+#include <engine/replaying/files.hpp>
+#include <engine/replaying/input_files.hpp>
+#include <engine/replaying/known_bugs.hpp>
+#include <engine/replaying/stored_inputs.hpp>
 #include <partita/corpus/search_store.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/list.hpp>

@@ -15,7 +15,7 @@
 #include <cli/options/trial_options.hpp>
 #include <cli/report/session.hpp>
 #include <cli/searches/suite_options.hpp>
-#include <models/replaying/schedule_source.hpp>
+#include <engine/replaying/schedule_source.hpp>
 #include <partita/faults/plan.hpp>
 
 /// A campaign is a text file with one search per line, in command-line syntax. Each search is split

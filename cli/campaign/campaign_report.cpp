@@ -7,12 +7,12 @@
 #include <cli/options/reproduction.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/searches/search_report.hpp>
+#include <engine/replaying/application_files.hpp>
+#include <engine/replaying/files.hpp>
+#include <engine/replaying/schedule_source.hpp>
+#include <engine/wording/json_report.hpp>
 #include <entrances/suites/test_place.hpp>
 #include <entrances/suites/test_suite.hpp>
-#include <models/replaying/application_files.hpp>
-#include <models/replaying/files.hpp>
-#include <models/replaying/schedule_source.hpp>
-#include <models/wording/json_report.hpp>
 #include <partita/corpus/corpus.hpp>
 #include <partita/faults/thread_site.hpp>
 #include <partita/schedules/codec.hpp>

@@ -8,7 +8,7 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/junit.hpp>
 #include <cli/report/session.hpp>
-#include <models/searching/verdict.hpp>
+#include <engine/searching/verdict.hpp>
 #include <partita/corpus/campaign_results.hpp>
 
 namespace partita::cli {

@@ -6,7 +6,7 @@
 
 #include <cli/campaign/working_directory.hpp>
 #include <cli/options/reproduction.hpp>
-#include <models/replaying/replaying.hpp>
+#include <engine/replaying/replaying.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/own_program.hpp>
@@ -15,14 +15,14 @@
 #include <partita/trials/host_names.hpp>
 #include <partita/workers/interruptions.hpp>
 
+#include <engine/replaying/input_files.hpp>
+#include <engine/searching/continuing.hpp>
+#include <engine/searching/exhaustive/exhaustion.hpp>
+#include <engine/searching/exploration.hpp>
+#include <engine/searching/findings.hpp>
 #include <entrances/suites/failure_words.hpp>
 #include <entrances/suites/first_run.hpp>
 #include <entrances/suites/group_search.hpp>
-#include <models/exhausting/exhaustion.hpp>
-#include <models/replaying/input_files.hpp>
-#include <models/searching/continuing.hpp>
-#include <models/searching/exploration.hpp>
-#include <models/searching/findings.hpp>
 
 namespace partita::cli {
 namespace {

@@ -5,7 +5,7 @@
 #include <map>
 #include <vector>
 
-#include <models/replaying/input_files.hpp>
+#include <engine/replaying/input_files.hpp>
 #include <partita/corpus/campaign_results.hpp>
 #include <partita/workers/messages.hpp>
 #include <partita/workers/resume_file.hpp>

@@ -3,8 +3,8 @@
 #include <filesystem>
 #include <memory>
 
-#include <models/replaying/stored_secrets.hpp>
-#include <models/wording/json_report.hpp>
+#include <engine/replaying/stored_secrets.hpp>
+#include <engine/wording/json_report.hpp>
 #include <partita/corpus/corpus.hpp>
 #include <partita/corpus/search_store.hpp>
 #include <partita/schedules/codec.hpp>
@@ -13,10 +13,10 @@
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
-#include <models/replaying/files.hpp>
-#include <models/replaying/schedule_source.hpp>
-#include <models/replaying/site_check.hpp>
-#include <models/wording/outcome_text.hpp>
+#include <engine/replaying/files.hpp>
+#include <engine/replaying/schedule_source.hpp>
+#include <engine/replaying/site_check.hpp>
+#include <engine/wording/outcome_text.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/secrets.hpp>
 #include <partita/text/shell_words.hpp>

@@ -11,7 +11,7 @@
 #include <cli/options/reproduction.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
-#include <models/wording/layout.hpp>
+#include <engine/wording/layout.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>

@@ -7,11 +7,11 @@
 #include <cli/report/replay_text.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/why/page.hpp>
-#include <models/explaining/disks/call_text.hpp>
-#include <models/explaining/disks/recorded_trial.hpp>
-#include <models/replaying/replaying.hpp>
-#include <models/searching/power_loss.hpp>
-#include <models/wording/outcome_text.hpp>
+#include <engine/explaining/disks/call_text.hpp>
+#include <engine/explaining/disks/recorded_trial.hpp>
+#include <engine/replaying/replaying.hpp>
+#include <engine/searching/power_loss.hpp>
+#include <engine/wording/outcome_text.hpp>
 #include <partita/faults/fault_row.hpp>
 #include "debugging.hpp"
 #include "stored_commands.hpp"

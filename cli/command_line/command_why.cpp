@@ -7,8 +7,8 @@
 #include <cli/report/terminal.hpp>
 #include <cli/why/exports.hpp>
 #include <cli/why/page.hpp>
-#include <models/replaying/replaying.hpp>
-#include <models/wording/outcome_text.hpp>
+#include <engine/replaying/replaying.hpp>
+#include <engine/wording/outcome_text.hpp>
 #include "stored_commands.hpp"
 
 namespace partita::cli {

@@ -8,8 +8,8 @@
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
-#include <models/explaining/disks/call_text.hpp>
-#include <models/wording/outcome_text.hpp>
+#include <engine/explaining/disks/call_text.hpp>
+#include <engine/wording/outcome_text.hpp>
 
 namespace partita::cli {
 namespace {

@@ -4,7 +4,7 @@
 #include <optional>
 
 #include <cli/options/declaration.hpp>
-#include <models/explaining/disks/call_text.hpp>
+#include <engine/explaining/disks/call_text.hpp>
 #include <partita/trials/run.hpp>
 
 namespace partita::cli {

@@ -2,7 +2,7 @@
 
 #include <cli/options/declaration.hpp>
 #include <cli/report/session.hpp>
-#include <models/replaying/schedule_source.hpp>
+#include <engine/replaying/schedule_source.hpp>
 
 /// The sub-commands that store, replay and explain counterexamples, one per file.
 namespace partita::cli {

@@ -6,9 +6,9 @@
 
 #include <cli/campaign/working_directory.hpp>
 #include <cli/report/failure.hpp>
+#include <engine/replaying/files.hpp>
 #include <entrances/suites/test_place.hpp>
 #include <entrances/suites/test_suite.hpp>
-#include <models/replaying/files.hpp>
 #include <partita/text/own_program.hpp>
 #include <partita/text/program_failure.hpp>
 #include <partita/trials/causes.hpp>

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include <cli/report/session.hpp>
-#include <models/replaying/replaying.hpp>
+#include <engine/replaying/replaying.hpp>
 
 /// `regress --base`: tells the failures of a change from those that its base commit has too.
 namespace partita::cli {

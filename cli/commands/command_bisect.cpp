@@ -2,7 +2,7 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/replay_text.hpp>
 #include <cli/report/terminal.hpp>
-#include <models/wording/outcome_text.hpp>
+#include <engine/wording/outcome_text.hpp>
 #include <partita/text/number.hpp>
 #include <partita/workers/interruptions.hpp>
 #include "commands.hpp"

@@ -15,8 +15,8 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/why/page.hpp>
-#include <models/replaying/files.hpp>
-#include <models/replaying/input_files.hpp>
+#include <engine/replaying/files.hpp>
+#include <engine/replaying/input_files.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>

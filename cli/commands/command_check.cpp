@@ -7,7 +7,7 @@
 #include <new>
 #include <optional>
 
-#include <models/wording/json_report.hpp>
+#include <engine/wording/json_report.hpp>
 #include <partita/checkers/check.hpp>
 #include <partita/checkers/history_codec.hpp>
 #include <partita/checkers/initial_state.hpp>
@@ -16,8 +16,8 @@
 
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
-#include <models/replaying/files.hpp>
-#include <models/wording/outcome_text.hpp>
+#include <engine/replaying/files.hpp>
+#include <engine/wording/outcome_text.hpp>
 #include <partita/text/decimal.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/legible.hpp>

@@ -10,9 +10,9 @@
 #include <cli/recordings/recording.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
-#include <models/replaying/files.hpp>
-#include <models/replaying/site_check.hpp>
-#include <models/wording/outcome_text.hpp>
+#include <engine/replaying/files.hpp>
+#include <engine/replaying/site_check.hpp>
+#include <engine/wording/outcome_text.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/workers/interruptions.hpp>

@@ -6,7 +6,7 @@
 
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
-#include <models/wording/layout.hpp>
+#include <engine/wording/layout.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
 #include "commands.hpp"

@@ -14,10 +14,10 @@
 #include <cli/report/terminal.hpp>
 #include <cli/searches/extension.hpp>
 #include <cli/searches/search_report.hpp>
-#include <models/exhausting/divergence.hpp>
-#include <models/searching/findings.hpp>
-#include <models/searching/power_loss.hpp>
-#include <models/wording/outcome_text.hpp>
+#include <engine/searching/exhaustive/divergence.hpp>
+#include <engine/searching/findings.hpp>
+#include <engine/searching/power_loss.hpp>
+#include <engine/wording/outcome_text.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>

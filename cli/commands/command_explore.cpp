@@ -8,10 +8,10 @@
 #include <cli/searches/code_report.hpp>
 #include <cli/searches/extension.hpp>
 #include <cli/searches/search_report.hpp>
-#include <models/replaying/files.hpp>
-#include <models/searching/exploration.hpp>
-#include <models/searching/findings.hpp>
-#include <models/wording/outcome_text.hpp>
+#include <engine/replaying/files.hpp>
+#include <engine/searching/exploration.hpp>
+#include <engine/searching/findings.hpp>
+#include <engine/wording/outcome_text.hpp>
 #include <partita/trials/programs.hpp>
 #include <partita/trials/system_kind.hpp>
 #include <partita/workers/interruptions.hpp>

@@ -2,7 +2,7 @@
 
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
-#include <models/wording/json_report.hpp>
+#include <engine/wording/json_report.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/text/list.hpp>
 #include <partita/trials/programs.hpp>

@@ -7,10 +7,10 @@
 #include <cli/report/replay_text.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/why/page.hpp>
-#include <models/explaining/diagnosis.hpp>
-#include <models/replaying/replaying.hpp>
-#include <models/wording/layout.hpp>
-#include <models/wording/outcome_text.hpp>
+#include <engine/explaining/diagnosis.hpp>
+#include <engine/replaying/replaying.hpp>
+#include <engine/wording/layout.hpp>
+#include <engine/wording/outcome_text.hpp>
 #include <partita/sim/event_groups.hpp>
 
 #include "commands.hpp"

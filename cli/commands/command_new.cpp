@@ -7,7 +7,7 @@
 
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
-#include <models/replaying/files.hpp>
+#include <engine/replaying/files.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/own_program.hpp>

@@ -13,9 +13,9 @@
 #include <cli/report/terminal.hpp>
 #include <cli/searches/search_report.hpp>
 #include <cli/why/page.hpp>
-#include <models/replaying/files.hpp>
-#include <models/replaying/replaying.hpp>
-#include <models/wording/outcome_text.hpp>
+#include <engine/replaying/files.hpp>
+#include <engine/replaying/replaying.hpp>
+#include <engine/wording/outcome_text.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>

@@ -8,11 +8,11 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/why/page.hpp>
-#include <models/replaying/default_need.hpp>
-#include <models/replaying/files.hpp>
-#include <models/replaying/site_check.hpp>
-#include <models/wording/layout.hpp>
-#include <models/wording/outcome_text.hpp>
+#include <engine/replaying/default_need.hpp>
+#include <engine/replaying/files.hpp>
+#include <engine/replaying/site_check.hpp>
+#include <engine/wording/layout.hpp>
+#include <engine/wording/outcome_text.hpp>
 #include <partita/workers/messages.hpp>
 #include <partita/workers/worker.hpp>
 #include "commands.hpp"

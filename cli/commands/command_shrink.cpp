@@ -5,11 +5,11 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/replay_text.hpp>
 #include <cli/report/terminal.hpp>
-#include <models/replaying/replaying.hpp>
-#include <models/searching/findings.hpp>
-#include <models/searching/judged_runner.hpp>
-#include <models/searching/reducing.hpp>
-#include <models/wording/outcome_text.hpp>
+#include <engine/replaying/replaying.hpp>
+#include <engine/searching/findings.hpp>
+#include <engine/searching/judged_runner.hpp>
+#include <engine/searching/reducing.hpp>
+#include <engine/wording/outcome_text.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/workers/interruptions.hpp>

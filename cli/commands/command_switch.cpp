@@ -6,7 +6,7 @@
 #include <cli/nodes/security_arguments.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
-#include <models/wording/json_report.hpp>
+#include <engine/wording/json_report.hpp>
 #include <partita/runtime/client.hpp>
 #include "commands.hpp"
 

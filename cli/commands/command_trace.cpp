@@ -2,11 +2,11 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/replay_text.hpp>
 #include <cli/report/terminal.hpp>
-#include <models/explaining/disks/call_text.hpp>
-#include <models/explaining/disks/recorded_trial.hpp>
-#include <models/replaying/files.hpp>
-#include <models/replaying/schedule_source.hpp>
-#include <models/wording/outcome_text.hpp>
+#include <engine/explaining/disks/call_text.hpp>
+#include <engine/explaining/disks/recorded_trial.hpp>
+#include <engine/replaying/files.hpp>
+#include <engine/replaying/schedule_source.hpp>
+#include <engine/wording/outcome_text.hpp>
 #include "commands.hpp"
 
 namespace partita::cli {

@@ -7,7 +7,7 @@
 #include <cli/campaign/shard.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/progress_bar.hpp>
-#include <models/replaying/input_files.hpp>
+#include <engine/replaying/input_files.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>

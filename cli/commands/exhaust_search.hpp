@@ -10,7 +10,7 @@
 #include <cli/options/trial_options.hpp>
 #include <cli/report/certificate_text.hpp>
 #include <cli/searches/search_options.hpp>
-#include <models/exhausting/exhaustion.hpp>
+#include <engine/searching/exhaustive/exhaustion.hpp>
 
 /// From the flags of `partita exhaust` to its search. The command checks them, and prints.
 namespace partita::cli {

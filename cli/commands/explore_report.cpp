@@ -1,6 +1,6 @@
 #include "explore_report.hpp"
 
-#include <models/searching/findings.hpp>
+#include <engine/searching/findings.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/trials/cluster_offer.hpp>
 #include <partita/trials/programs.hpp>

@@ -16,9 +16,9 @@
 #include <cli/searches/coverage.hpp>
 #include <cli/searches/extension.hpp>
 #include <cli/searches/search_report.hpp>
-#include <models/searching/exploration.hpp>
-#include <models/searching/sensitivity.hpp>
-#include <models/wording/outcome_text.hpp>
+#include <engine/searching/exploration.hpp>
+#include <engine/searching/sensitivity.hpp>
+#include <engine/wording/outcome_text.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/delays.hpp>
 #include <partita/trials/host_names.hpp>

@@ -6,7 +6,7 @@
 #include <cli/real_cluster/cluster_directory.hpp>
 #include <cli/recordings/recording.hpp>
 #include <cli/report/failure.hpp>
-#include <models/replaying/files.hpp>
+#include <engine/replaying/files.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/json.hpp>
 #include <partita/text/quote.hpp>

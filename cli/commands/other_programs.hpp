@@ -5,7 +5,7 @@
 #include <vector>
 
 #include <cli/report/session.hpp>
-#include <models/replaying/replaying.hpp>
+#include <engine/replaying/replaying.hpp>
 
 namespace partita::cli {
 

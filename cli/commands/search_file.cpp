@@ -5,7 +5,7 @@
 
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
-#include <models/searching/continuing.hpp>
+#include <engine/searching/continuing.hpp>
 #include <partita/corpus/search_store.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include <models/searching/exploration.hpp>
+#include <engine/searching/exploration.hpp>
 
 namespace partita::cli {
 

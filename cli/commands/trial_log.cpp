@@ -3,8 +3,8 @@
 #include <utility>
 
 #include <cli/report/failure.hpp>
-#include <models/replaying/files.hpp>
-#include <models/wording/json_report.hpp>
+#include <engine/replaying/files.hpp>
+#include <engine/wording/json_report.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/text/secrets.hpp>
 

@@ -9,10 +9,10 @@
 #include <cli/report/terminal.hpp>
 #include <cli/searches/crash_test_options.hpp>
 #include <cli/searches/search_report.hpp>
+#include <engine/searching/findings.hpp>
+#include <engine/wording/json_report.hpp>
+#include <engine/wording/outcome_text.hpp>
 #include <entrances/crash_test/crash_search.hpp>
-#include <models/searching/findings.hpp>
-#include <models/wording/json_report.hpp>
-#include <models/wording/outcome_text.hpp>
 #include <partita/applications/crash_test.hpp>
 #include <partita/applications/processes.hpp>
 #include <partita/text/duration.hpp>

@@ -10,7 +10,7 @@
 #include <cli/debug/disk_export.hpp>
 #include <cli/debug/folder_texts.hpp>
 #include <cli/report/failure.hpp>
-#include <models/explaining/disks/recorded_trial.hpp>
+#include <engine/explaining/disks/recorded_trial.hpp>
 #include <partita/processes/inspection.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/number.hpp>

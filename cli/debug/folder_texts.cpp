@@ -6,8 +6,8 @@
 #include <span>
 #include <sstream>
 
-#include <models/explaining/disks/call_text.hpp>
-#include <models/explaining/disks/range_set.hpp>
+#include <engine/explaining/disks/call_text.hpp>
+#include <engine/explaining/disks/range_set.hpp>
 #include <partita/processes/command_shell.hpp>
 #include <partita/processes/inspection.hpp>
 #include <partita/text/legible.hpp>

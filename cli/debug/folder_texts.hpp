@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include <models/explaining/disks/disk_story.hpp>
-#include <models/explaining/disks/injection.hpp>
+#include <engine/explaining/disks/disk_story.hpp>
+#include <engine/explaining/disks/injection.hpp>
 
 /// The README, the scripts and the lists of the folder for a maintainer.
 namespace partita::cli {

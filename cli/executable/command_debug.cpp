@@ -16,10 +16,10 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/why/page.hpp>
-#include <models/explaining/diagnosis.hpp>
-#include <models/explaining/disks/recorded_trial.hpp>
-#include <models/replaying/replaying.hpp>
-#include <models/wording/outcome_text.hpp>
+#include <engine/explaining/diagnosis.hpp>
+#include <engine/explaining/disks/recorded_trial.hpp>
+#include <engine/replaying/replaying.hpp>
+#include <engine/wording/outcome_text.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/runtime/trial_resources.hpp>
 #include <partita/text/legible.hpp>

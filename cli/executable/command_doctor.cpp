@@ -12,11 +12,11 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/searches/search_options.hpp>
-#include <models/replaying/application_files.hpp>
-#include <models/replaying/input_files.hpp>
-#include <models/wording/json_report.hpp>
-#include <models/wording/layout.hpp>
-#include <models/wording/outcome_text.hpp>
+#include <engine/replaying/application_files.hpp>
+#include <engine/replaying/input_files.hpp>
+#include <engine/wording/json_report.hpp>
+#include <engine/wording/layout.hpp>
+#include <engine/wording/outcome_text.hpp>
 #include <partita/applications/processes.hpp>
 #include <partita/applications/program_nodes.hpp>
 #include <partita/processes/call_support.hpp>

@@ -8,8 +8,8 @@
 
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
-#include <models/wording/json_report.hpp>
-#include <models/wording/layout.hpp>
+#include <engine/wording/json_report.hpp>
+#include <engine/wording/layout.hpp>
 #include <partita/images/cache.hpp>
 #include <partita/images/image.hpp>
 #include <partita/processes/dates.hpp>

@@ -8,7 +8,7 @@
 #include <cli/commands/commands.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
-#include <models/replaying/files.hpp>
+#include <engine/replaying/files.hpp>
 #include <partita/applications/maelstrom.hpp>
 #include <partita/sim/latency.hpp>
 #include <partita/text/duration.hpp>

@@ -5,9 +5,9 @@
 #include <cli/suites/suite_pages.hpp>
 #include <cli/suites/suite_progress_line.hpp>
 #include <cli/suites/suite_report.hpp>
+#include <engine/replaying/files.hpp>
+#include <engine/wording/outcome_text.hpp>
 #include <entrances/suites/runners/listing.hpp>
-#include <models/replaying/files.hpp>
-#include <models/wording/outcome_text.hpp>
 #include <partita/processes/dates.hpp>
 #include <partita/processes/threads.hpp>
 #include <partita/text/legible.hpp>

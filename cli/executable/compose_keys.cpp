@@ -1,6 +1,6 @@
 #include "compose_keys.hpp"
 
-#include <models/wording/layout.hpp>
+#include <engine/wording/layout.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 

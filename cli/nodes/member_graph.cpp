@@ -5,7 +5,7 @@
 #include <set>
 #include <utility>
 
-#include <models/wording/json_report.hpp>
+#include <engine/wording/json_report.hpp>
 #include <partita/text/json.hpp>
 #include <partita/text/list.hpp>
 

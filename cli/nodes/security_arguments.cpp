@@ -4,7 +4,7 @@
 
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
-#include <models/replaying/files.hpp>
+#include <engine/replaying/files.hpp>
 
 namespace partita::cli {
 namespace {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include <cli/report/session.hpp>
-#include <models/replaying/files.hpp>
+#include <engine/replaying/files.hpp>
 
 namespace partita::cli {
 

@@ -4,11 +4,11 @@
 #include <string>
 #include <vector>
 
-#include <models/wording/json_report.hpp>
+#include <engine/wording/json_report.hpp>
 #include <partita/faults/plan.hpp>
 
 #include <cli/options/trial_options.hpp>
-#include <models/searching/acting_faults.hpp>
+#include <engine/searching/acting_faults.hpp>
 
 namespace partita::cli {
 

@@ -3,10 +3,10 @@
 #include <partita/schedules/codec.hpp>
 
 #include <cli/report/failure.hpp>
-#include <models/replaying/default_need.hpp>
-#include <models/replaying/schedule_source.hpp>
-#include <models/wording/layout.hpp>
-#include <models/wording/outcome_text.hpp>
+#include <engine/replaying/default_need.hpp>
+#include <engine/replaying/schedule_source.hpp>
+#include <engine/wording/layout.hpp>
+#include <engine/wording/outcome_text.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/host_names.hpp>

@@ -11,8 +11,8 @@
 
 #include <cli/options/trial_options.hpp>
 #include <cli/report/session.hpp>
-#include <models/replaying/counterexamples.hpp>
-#include <models/replaying/search_origin.hpp>
+#include <engine/replaying/counterexamples.hpp>
+#include <engine/replaying/search_origin.hpp>
 #include <partita/workers/isolation.hpp>
 
 namespace partita::cli {

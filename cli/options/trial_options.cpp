@@ -12,12 +12,12 @@
 #include <partita/trials/host_names.hpp>
 
 #include <cli/report/failure.hpp>
-#include <models/replaying/application_files.hpp>
-#include <models/replaying/files.hpp>
-#include <models/replaying/schedule_source.hpp>
-#include <models/replaying/site_check.hpp>
-#include <models/replaying/stored_inputs.hpp>
-#include <models/wording/outcome_text.hpp>
+#include <engine/replaying/application_files.hpp>
+#include <engine/replaying/files.hpp>
+#include <engine/replaying/schedule_source.hpp>
+#include <engine/replaying/site_check.hpp>
+#include <engine/replaying/stored_inputs.hpp>
+#include <engine/wording/outcome_text.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/trials/delays.hpp>
 

@@ -11,7 +11,7 @@
 #include <cli/options/declaration.hpp>
 #include <cli/report/progress_bar.hpp>
 #include <cli/report/session.hpp>
-#include <models/replaying/subject.hpp>
+#include <engine/replaying/subject.hpp>
 #include <partita/workers/isolation.hpp>
 
 namespace partita::cli {

@@ -4,12 +4,12 @@
 #include <array>
 #include <utility>
 
-#include <models/wording/json_report.hpp>
+#include <engine/wording/json_report.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/workers/messages.hpp>
 
 #include <cli/report/failure.hpp>
-#include <models/wording/outcome_text.hpp>
+#include <engine/wording/outcome_text.hpp>
 #include <partita/text/json.hpp>
 #include <partita/text/number.hpp>
 

@@ -6,7 +6,7 @@
 #include <tuple>
 #include <utility>
 
-#include <models/replaying/schedule_source.hpp>
+#include <engine/replaying/schedule_source.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/runtime/membership.hpp>
 #include <partita/runtime/overlay_change.hpp>
@@ -16,9 +16,9 @@
 
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
-#include <models/replaying/files.hpp>
-#include <models/replaying/site_check.hpp>
-#include <models/wording/outcome_text.hpp>
+#include <engine/replaying/files.hpp>
+#include <engine/replaying/site_check.hpp>
+#include <engine/wording/outcome_text.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>

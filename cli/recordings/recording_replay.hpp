@@ -7,7 +7,7 @@
 
 #include <cli/recordings/recording.hpp>
 #include <cli/report/session.hpp>
-#include <models/explaining/diagnosis.hpp>
+#include <engine/explaining/diagnosis.hpp>
 
 namespace partita::cli {
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include <models/searching/verdict.hpp>
-#include <models/wording/json_report.hpp>
+#include <engine/searching/verdict.hpp>
+#include <engine/wording/json_report.hpp>
 #include <partita/schedules/search.hpp>
 #include <partita/text/list.hpp>
 #include <partita/trials/assertion_counts.hpp>

@@ -1,7 +1,7 @@
 #pragma once
 
-#include <models/searching/verdict.hpp>
-#include <models/wording/failure.hpp>
+#include <engine/searching/verdict.hpp>
+#include <engine/wording/failure.hpp>
 #include <partita/schedules/trial.hpp>
 #include <partita/workers/interruptions.hpp>
 

@@ -5,7 +5,7 @@
 
 #include <pugixml.hpp>
 
-#include <models/wording/layout.hpp>
+#include <engine/wording/layout.hpp>
 #include <partita/text/legible.hpp>
 
 namespace partita::cli {

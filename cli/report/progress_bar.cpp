@@ -8,7 +8,7 @@
 #include <utility>
 
 #include <cli/report/terminal.hpp>
-#include <models/wording/json_report.hpp>
+#include <engine/wording/json_report.hpp>
 
 namespace partita::cli {
 namespace {

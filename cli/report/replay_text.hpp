@@ -2,8 +2,8 @@
 
 #include <string>
 
-#include <models/replaying/replaying.hpp>
-#include <models/wording/json_report.hpp>
+#include <engine/replaying/replaying.hpp>
+#include <engine/wording/json_report.hpp>
 
 namespace partita::cli {
 

@@ -6,9 +6,9 @@
 #include <string_view>
 #include <vector>
 
+#include <engine/replaying/catalog.hpp>
 #include <entrances/crash_test/crash_options.hpp>
 #include <entrances/suites/test_suite.hpp>
-#include <models/replaying/catalog.hpp>
 
 namespace CLI {
 class App;

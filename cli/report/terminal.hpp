@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <string>
 
-#include <models/wording/json_report.hpp>
+#include <engine/wording/json_report.hpp>
 #include <partita/sim/trace_table.hpp>
 
 namespace partita::cli {

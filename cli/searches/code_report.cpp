@@ -9,8 +9,8 @@
 
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
-#include <models/replaying/files.hpp>
-#include <models/wording/layout.hpp>
+#include <engine/replaying/files.hpp>
+#include <engine/wording/layout.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/system_kind.hpp>
 

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include <cli/options/declaration.hpp>
-#include <models/searching/code_counter.hpp>
-#include <models/wording/json_report.hpp>
+#include <engine/searching/code_counter.hpp>
+#include <engine/wording/json_report.hpp>
 #include <partita/runtime/code_coverage.hpp>
 #include <partita/trials/application.hpp>
 

@@ -13,7 +13,7 @@
 #include <partita/trials/programs.hpp>
 
 #include <cli/report/certificate_text.hpp>
-#include <models/wording/outcome_text.hpp>
+#include <engine/wording/outcome_text.hpp>
 
 namespace partita::cli {
 namespace {

@@ -3,7 +3,7 @@
 #include <optional>
 
 #include <cli/options/plan_options.hpp>
-#include <models/wording/json_report.hpp>
+#include <engine/wording/json_report.hpp>
 #include <partita/trials/explore.hpp>
 
 namespace partita {

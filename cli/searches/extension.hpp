@@ -6,7 +6,7 @@
 #include <vector>
 
 #include <cli/options/trial_options.hpp>
-#include <models/searching/exploration.hpp>
+#include <engine/searching/exploration.hpp>
 
 namespace partita::cli {
 

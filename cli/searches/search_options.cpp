@@ -5,7 +5,7 @@
 
 #include <cli/report/failure.hpp>
 #include <cli/why/page.hpp>
-#include <models/replaying/files.hpp>
+#include <engine/replaying/files.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>

@@ -6,7 +6,7 @@
 
 #include <cli/options/plan_options.hpp>
 #include <cli/options/trial_options.hpp>
-#include <models/searching/search.hpp>
+#include <engine/searching/search.hpp>
 
 /// The options that mean the same for every entrance.
 namespace partita::cli {

@@ -7,8 +7,8 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/why/page.hpp>
-#include <models/replaying/application_files.hpp>
-#include <models/replaying/files.hpp>
+#include <engine/replaying/application_files.hpp>
+#include <engine/replaying/files.hpp>
 #include <partita/text/hash.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/trials/host_names.hpp>

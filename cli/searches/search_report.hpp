@@ -6,7 +6,7 @@
 
 #include <cli/report/junit.hpp>
 #include <cli/searches/search_options.hpp>
-#include <models/wording/outcome_text.hpp>
+#include <engine/wording/outcome_text.hpp>
 
 /// The parts of a report that are the same for every source of trials.
 namespace partita::cli {

@@ -7,7 +7,7 @@
 
 #include <cli/report/progress_bar.hpp>
 #include <cli/report/terminal.hpp>
-#include <models/wording/json_report.hpp>
+#include <engine/wording/json_report.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/number.hpp>
 

@@ -8,9 +8,9 @@
 #include <cli/options/reproduction.hpp>
 #include <cli/report/junit.hpp>
 #include <cli/searches/search_report.hpp>
+#include <engine/searching/sensitivity.hpp>
+#include <engine/wording/json_report.hpp>
 #include <entrances/suites/failure_words.hpp>
-#include <models/searching/sensitivity.hpp>
-#include <models/wording/json_report.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/legible.hpp>

@@ -6,8 +6,8 @@
 #include <sstream>
 
 #include <cli/why/pictures.hpp>
-#include <models/explaining/disks/call_text.hpp>
-#include <models/wording/outcome_text.hpp>
+#include <engine/explaining/disks/call_text.hpp>
+#include <engine/wording/outcome_text.hpp>
 #include <partita/checkers/history_codec.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/utf8.hpp>

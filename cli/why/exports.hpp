@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include <models/explaining/diagnosis.hpp>
+#include <engine/explaining/diagnosis.hpp>
 
 /// The output formats of a diagnosis.
 namespace partita::cli {

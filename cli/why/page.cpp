@@ -11,9 +11,9 @@
 #include <cli/report/terminal.hpp>
 #include <cli/why/exports.hpp>
 #include <cli/why/pictures.hpp>
-#include <models/explaining/disks/file_pictures.hpp>
-#include <models/replaying/files.hpp>
-#include <models/wording/json_report.hpp>
+#include <engine/explaining/disks/file_pictures.hpp>
+#include <engine/replaying/files.hpp>
+#include <engine/wording/json_report.hpp>
 #include <partita/text/hash.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/quote.hpp>

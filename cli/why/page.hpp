@@ -6,8 +6,8 @@
 
 #include <cli/options/declaration.hpp>
 #include <cli/report/session.hpp>
-#include <models/explaining/diagnosis.hpp>
-#include <models/replaying/replaying.hpp>
+#include <engine/explaining/diagnosis.hpp>
+#include <engine/replaying/replaying.hpp>
 
 /// Writes a diagnosis as one self-contained HTML page.
 namespace partita::cli {

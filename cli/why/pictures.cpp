@@ -5,9 +5,9 @@
 #include <set>
 #include <sstream>
 
-#include <models/explaining/longest_order.hpp>
-#include <models/wording/layout.hpp>
-#include <models/wording/outcome_text.hpp>
+#include <engine/explaining/longest_order.hpp>
+#include <engine/wording/layout.hpp>
+#include <engine/wording/outcome_text.hpp>
 #include <partita/text/legible.hpp>
 #include <why_page.hpp>
 

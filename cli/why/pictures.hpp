@@ -3,7 +3,7 @@
 #include <string>
 #include <string_view>
 
-#include <models/explaining/diagnosis.hpp>
+#include <engine/explaining/diagnosis.hpp>
 
 /// Self-contained SVG documents.
 namespace partita::cli {

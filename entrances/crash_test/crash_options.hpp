@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include <models/searching/search.hpp>
+#include <engine/searching/search.hpp>
 #include <partita/text/list.hpp>
 
 /// What selects the states of a crash test. A program that links no programs can read these too.

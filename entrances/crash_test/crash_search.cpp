@@ -13,8 +13,8 @@
 #include <tuple>
 #include <utility>
 
-#include <models/replaying/counterexamples.hpp>
-#include <models/wording/failure.hpp>
+#include <engine/replaying/counterexamples.hpp>
+#include <engine/wording/failure.hpp>
 #include <partita/applications/crash_test.hpp>
 #include <partita/text/hash.hpp>
 #include <partita/text/number.hpp>

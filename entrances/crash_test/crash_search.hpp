@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include <engine/replaying/catalog.hpp>
 #include <entrances/crash_test/crash_options.hpp>
-#include <models/replaying/catalog.hpp>
 #include <partita/applications/crash_test.hpp>
 #include <partita/schedules/trial.hpp>
 #include <partita/workers/isolation.hpp>

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include <engine/replaying/stored_inputs.hpp>
 #include <entrances/crash_test/crash_search.hpp>
-#include <models/replaying/stored_inputs.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>

@@ -1,9 +1,9 @@
 #include <entrances/suites/failure_keeper.hpp>
 
-#include <models/replaying/counterexamples.hpp>
-#include <models/replaying/files.hpp>
-#include <models/replaying/schedule_source.hpp>
-#include <models/wording/failure.hpp>
+#include <engine/replaying/counterexamples.hpp>
+#include <engine/replaying/files.hpp>
+#include <engine/replaying/schedule_source.hpp>
+#include <engine/wording/failure.hpp>
 #include <partita/corpus/corpus.hpp>
 #include <partita/text/hash.hpp>
 #include <partita/text/number.hpp>

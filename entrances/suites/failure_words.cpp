@@ -5,8 +5,8 @@
 #include <string_view>
 #include <variant>
 
-#include <models/searching/sensitivity.hpp>
-#include <models/wording/failure.hpp>
+#include <engine/searching/sensitivity.hpp>
+#include <engine/wording/failure.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/shell_words.hpp>

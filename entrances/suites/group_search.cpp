@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include <models/wording/failure.hpp>
+#include <engine/wording/failure.hpp>
 #include <partita/runtime/random_source.hpp>
 #include <partita/text/list.hpp>
 #include <partita/trials/test_parameters.hpp>

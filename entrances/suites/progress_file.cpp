@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include <models/wording/failure.hpp>
+#include <engine/wording/failure.hpp>
 #include <partita/text/hash.hpp>
 #include <partita/text/number.hpp>
 

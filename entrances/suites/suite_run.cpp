@@ -6,13 +6,13 @@
 #include <memory>
 #include <set>
 
+#include <engine/replaying/counterexamples.hpp>
+#include <engine/searching/acting_faults.hpp>
+#include <engine/wording/failure.hpp>
 #include <entrances/suites/budget_shares.hpp>
 #include <entrances/suites/failure_keeper.hpp>
 #include <entrances/suites/first_run.hpp>
 #include <entrances/suites/group_search.hpp>
-#include <models/replaying/counterexamples.hpp>
-#include <models/searching/acting_faults.hpp>
-#include <models/wording/failure.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/own_program.hpp>
 #include <partita/text/shell_words.hpp>

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include <engine/replaying/input_files.hpp>
 #include <entrances/suites/test_search.hpp>
-#include <models/replaying/input_files.hpp>
 
 namespace partita::engine {
 

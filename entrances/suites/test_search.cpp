@@ -5,11 +5,11 @@
 #include <chrono>
 #include <set>
 
+#include <engine/replaying/counterexamples.hpp>
+#include <engine/replaying/replaying.hpp>
+#include <engine/searching/exploration.hpp>
+#include <engine/wording/failure.hpp>
 #include <entrances/suites/test_place.hpp>
-#include <models/replaying/counterexamples.hpp>
-#include <models/replaying/replaying.hpp>
-#include <models/searching/exploration.hpp>
-#include <models/wording/failure.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/trials/delays.hpp>

@@ -8,11 +8,11 @@
 #include <string>
 #include <vector>
 
+#include <engine/replaying/known_bugs.hpp>
+#include <engine/searching/verdict.hpp>
 #include <entrances/suites/lists/runner_report.hpp>
 #include <entrances/suites/test_company.hpp>
 #include <entrances/suites/test_suite.hpp>
-#include <models/replaying/known_bugs.hpp>
-#include <models/searching/verdict.hpp>
 #include <partita/corpus/counterexample.hpp>
 #include <partita/schedules/replay.hpp>
 #include <partita/workers/messages.hpp>

@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
+#include <engine/replaying/catalog.hpp>
+#include <engine/replaying/subject.hpp>
 #include <entrances/suites/lists/listed_test.hpp>
-#include <models/replaying/catalog.hpp>
-#include <models/replaying/subject.hpp>
 #include <partita/faults/plan.hpp>
 
 namespace partita::engine {

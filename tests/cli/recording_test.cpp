@@ -12,7 +12,7 @@
 #include <partita/schedules/codec.hpp>
 
 #include <cli/recordings/recording.hpp>
-#include <models/replaying/schedule_source.hpp>
+#include <engine/replaying/schedule_source.hpp>
 
 namespace partita::test::recording_test {
 

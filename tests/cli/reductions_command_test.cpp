@@ -6,7 +6,7 @@
 #include <map>
 #include <tuple>
 
-#include <models/exhausting/divergence.hpp>
+#include <engine/searching/exhaustive/divergence.hpp>
 #include <partita/cli/program.hpp>
 #include <partita/partita.hpp>
 

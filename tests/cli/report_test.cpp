@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
-#include <models/wording/json_report.hpp>
-#include <models/wording/layout.hpp>
+#include <engine/wording/json_report.hpp>
+#include <engine/wording/layout.hpp>
 
 namespace partita::cli::report_test {
 

@@ -7,7 +7,7 @@
 
 #include <partita/faults/weaken.hpp>
 
-#include "fault_placer.hpp"
+#include "programs/fault_placer.hpp"
 #include "sample_trials.hpp"
 
 namespace partita::fault_placer_test {

@@ -3,7 +3,7 @@
 #include <partita/applications/processes.hpp>
 #include <partita/schedules/codec.hpp>
 
-#include "given_lines.hpp"
+#include "programs/given_lines.hpp"
 
 namespace partita::detail::given_lines_test {
 

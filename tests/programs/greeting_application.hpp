@@ -6,7 +6,7 @@
 #include <partita/schedules/codec.hpp>
 #include <partita/trials/run.hpp>
 
-/// The smallest system with a window for a fault, for the tests of models/exploration/src/failures.
+/// The smallest system with a window for a fault, for the tests of engine/drawing/src/failures.
 namespace greeting_application {
 
 using namespace partita;

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "inventory.hpp"
-#include "site_names.hpp"
+#include "programs/site_names.hpp"
 
 namespace partita::detail::inventory_test {
 

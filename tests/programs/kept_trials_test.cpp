@@ -2,7 +2,7 @@
 
 #include <vector>
 
-#include "kept_trials.hpp"
+#include "programs/kept_trials.hpp"
 
 namespace partita::detail::kept_trials_test {
 

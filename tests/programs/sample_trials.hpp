@@ -7,7 +7,7 @@
 
 #include <partita/schedules/codec.hpp>
 
-#include "measured_trial.hpp"
+#include "programs/measured_trial.hpp"
 
 /// Measured trials for tests, without running a program.
 namespace partita::sample_trials {

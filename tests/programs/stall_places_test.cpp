@@ -6,7 +6,7 @@
 #include <partita/faults/thread_site.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/trials/stalls.hpp>
-#include <stalls/interleaving.hpp>
+#include <programs/stalls/interleaving.hpp>
 
 namespace stall_places_test {
 

@@ -2,8 +2,8 @@
 
 #include <partita/faults/fault.hpp>
 
+#include "programs/timed_faults.hpp"
 #include "sample_trials.hpp"
-#include "timed_faults.hpp"
 
 namespace partita::timed_faults_test {
 

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include <models/replaying/counterexamples.hpp>
+#include <engine/replaying/counterexamples.hpp>
 #include <partita/schedules/excuses.hpp>
 
 #include "recorded_reports.hpp"

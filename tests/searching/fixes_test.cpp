@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
-#include <models/replaying/fixes.hpp>
-#include <models/replaying/stored_inputs.hpp>
+#include <engine/replaying/fixes.hpp>
+#include <engine/replaying/stored_inputs.hpp>
 #include <partita/trials/violation_kinds.hpp>
 
 #include "recorded_reports.hpp"

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include <models/searching/acting_faults.hpp>
+#include <engine/searching/acting_faults.hpp>
 
 namespace partita::engine::lack_of_faults_test {
 

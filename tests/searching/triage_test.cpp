@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
-#include <models/searching/reducing.hpp>
-#include <models/searching/triage.hpp>
+#include <engine/searching/reducing.hpp>
+#include <engine/searching/triage.hpp>
 #include <partita/trials/delays.hpp>
 #include <partita/trials/reducer.hpp>
 #include <partita/trials/run.hpp>

@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
+#include <engine/searching/search.hpp>
 #include <entrances/suites/suite_run.hpp>
-#include <models/searching/search.hpp>
 #include <partita/trials/violation_kinds.hpp>
 
 #include "recorded_reports.hpp"

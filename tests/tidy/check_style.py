@@ -44,19 +44,19 @@ USES = {
     "models/checkers": {"schedules"},
     "models/trials": WORLD | {"checkers"},
     "models/histories": TRIALS,
-    "models/exploration": TRIALS,
+    "engine/drawing": TRIALS,
     "models/asking": TRIALS,
     "models/applications": TRIALS | {"sqlite"},
     "entrances/suites/lists": TRIALS,
     "entrances/suites/runners": TRIALS | {"test_lists", "processes", "images"},
     "models/programs": TRIALS | {"applications", "processes", "images", "test_lists",
                                  "test_runners"},
-    "models/workers": TRIALS,
-    "models/wording": TRIALS | {"workers"},
-    "models/replaying": TRIALS | {"corpus", "workers", "wording"},
-    "models/explaining": TRIALS | {"corpus", "workers", "wording", "replaying"},
-    "models/searching": TRIALS | {"corpus", "workers", "wording", "replaying"},
-    "models/exhausting": ENGINE,
+    "engine/workers": TRIALS,
+    "engine/wording": TRIALS | {"workers"},
+    "engine/replaying": TRIALS | {"corpus", "workers", "wording"},
+    "engine/explaining": TRIALS | {"corpus", "workers", "wording", "replaying"},
+    "engine/searching": TRIALS | {"corpus", "workers", "wording", "replaying"},
+    "engine/searching/exhaustive": ENGINE,
     "entrances/crash_test": ENGINE | {"applications"},
     "entrances/suites": ENGINE | {"test_lists"},
     "cli/report": COMMANDS,
@@ -107,8 +107,8 @@ OUTSIDE = ("runtime/sockets/src/", "runtime/discovery/", "sim/linux/guest/",
            "sim/linux/src/machine/launch.cpp",
            "sim/linux/src/machine/cycle_counter.cpp",
            "sim/linux/src/machine/surroundings.cpp",
-           "examples/threads/", "models/workers/", "models/replaying/", "models/searching/",
-           "models/exhausting/", "entrances/crash_test/", "entrances/suites/",
+           "examples/threads/", "engine/workers/", "engine/replaying/", "engine/searching/",
+           "engine/searching/exhaustive/", "entrances/crash_test/", "entrances/suites/",
            "entrances/suites/runners/")
 
 # The folders of the guest kernel. Each may include only earlier ones.
@@ -456,11 +456,11 @@ def self_cases():
     yield "include", True, "corpus/src/a.cpp", "#include <partita/runtime/ids.hpp>"
     yield "include", False, "tests/sim/a_test.cpp", "#include <partita/cli/program.hpp>"
     yield "include", True, "cli/report/a.cpp", "#include <cli/options/declaration.hpp>"
-    yield "include", True, "models/searching/a.cpp", "#include <cli/report/terminal.hpp>"
+    yield "include", True, "engine/searching/a.cpp", "#include <cli/report/terminal.hpp>"
     yield "layer", True, "sim/linux/guest/tasks/a.cpp", '#include "../files/pipe.hpp"'
     yield "layer", False, "sim/linux/guest/net/a.cpp", '#include "../files/pipe.hpp"'
     yield "seam", True, "cli/report/a.cpp", "if (app.runs_programs) f();"
-    yield "seam", False, "models/programs/trial/a.cpp", "if (app.runs_programs) f();"
+    yield "seam", False, "models/trials/src/programs/a.cpp", "if (app.runs_programs) f();"
     yield "umbrella", True, "sim/src/a.cpp", "#include <partita/partita.hpp>"
     yield "third party", True, "schedules/include/a.hpp", guard + "#include <nlohmann/json.hpp>"
     yield "third party", False, "text/src/a.cpp", "#include <nlohmann/json.hpp>"

@@ -8,8 +8,8 @@
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
-#include <models/replaying/files.hpp>
-#include <models/wording/json_report.hpp>
+#include <engine/replaying/files.hpp>
+#include <engine/wording/json_report.hpp>
 #include <overlay_page.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/runtime/overlay.hpp>

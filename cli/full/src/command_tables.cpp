@@ -5,7 +5,7 @@
 #include <cli/full/full_parts.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
-#include <models/wording/json_report.hpp>
+#include <engine/wording/json_report.hpp>
 #include <partita/studies/tables.hpp>
 #include <partita/text/list.hpp>
 

@@ -12,8 +12,8 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/replay_text.hpp>
 #include <cli/report/terminal.hpp>
-#include <models/searching/exploration.hpp>
-#include <models/wording/outcome_text.hpp>
+#include <engine/searching/exploration.hpp>
+#include <engine/wording/outcome_text.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/violation_kinds.hpp>
 #include <partita/workers/interruptions.hpp>

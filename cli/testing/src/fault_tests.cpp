@@ -10,7 +10,7 @@
 #include <partita/trials/run.hpp>
 
 #include <cli/why/page.hpp>
-#include <models/wording/outcome_text.hpp>
+#include <engine/wording/outcome_text.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>

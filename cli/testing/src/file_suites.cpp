@@ -9,15 +9,15 @@
 #include <cli/options/trial_options.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/why/page.hpp>
-#include <models/replaying/files.hpp>
-#include <models/replaying/replaying.hpp>
-#include <models/wording/layout.hpp>
-#include <models/wording/outcome_text.hpp>
+#include <engine/replaying/files.hpp>
+#include <engine/replaying/replaying.hpp>
+#include <engine/wording/layout.hpp>
+#include <engine/wording/outcome_text.hpp>
 
 #include <cli/report/failure.hpp>
 #include <cli/report/replay_text.hpp>
 #include <cli/report/session.hpp>
-#include <models/replaying/schedule_source.hpp>
+#include <engine/replaying/schedule_source.hpp>
 #include <partita/workers/isolation.hpp>
 
 namespace partita {

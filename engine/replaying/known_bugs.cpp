@@ -1,0 +1,165 @@
+#include <engine/replaying/known_bugs.hpp>
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+
+#include <engine/replaying/files.hpp>
+#include <engine/replaying/replaying.hpp>
+#include <engine/replaying/stored_inputs.hpp>
+#include <engine/wording/failure.hpp>
+#include <partita/corpus/corpus.hpp>
+#include <partita/trials/stalls.hpp>
+#include <partita/trials/supervision.hpp>
+
+namespace partita::engine {
+namespace {
+
+namespace fs = std::filesystem;
+
+/// One corpus can hold the counterexamples of many cluster files. Their paths are relative to it.
+bool is_about(const application& app, const stored_schedule& entry) {
+    const application_reference& reference = entry.schedule.application;
+    if (reference.name != app.name) return false;
+    if (!app.file) return true;
+    const auto path = reference.parameters.find(app.file_parameter);
+    std::error_code ignored;
+    return path != reference.parameters.end() &&
+           fs::equivalent(entry.directory / path->second, app.file->path, ignored);
+}
+
+/// Searches vary some parameters, and others only change what is printed.
+bool has_parameters_of(const application& app, const schedule& base, const schedule& entry) {
+    using namespace partita::detail;
+    constexpr std::array<std::string_view, 15> incidental{processors_parameter,
+                                                          dump_parameter,
+                                                          start_parameter,
+                                                          "loop-sites",
+                                                          "logs",
+                                                          "limits",
+                                                          "calls",
+                                                          "search-path",
+                                                          "first-command",
+                                                          "start-date",
+                                                          disk_exits_parameter,
+                                                          first_start_parameter,
+                                                          late_seed_parameter,
+                                                          setup_sync_parameter,
+                                                          delay_max_parameter};
+    const auto stored = settings_of(app, entry.application);
+    const settings current = value_or_throw(settings_of(app, base.application));
+    const auto is_equal = [&](const parameter& it) {
+        const bool is_varied =
+            app.varied_values.contains(it.name) && !base.application.parameters.contains(it.name);
+        return is_varied || it.name == app.file_parameter ||
+               std::ranges::count(incidental, it.name) != 0 ||
+               stored->value(it.name) == current.value(it.name);
+    };
+    return stored && stored->value("nodes") == current.value("nodes") &&
+           std::ranges::all_of(app.parameters, is_equal);
+}
+
+/// Whether a stored explanation has all the words that set the failure apart. Earlier releases
+/// have stored nothing else of what the program printed.
+bool is_quoted_in(const std::string& explanation, const program_failure& failure) {
+    std::vector<std::string> quotes = failure.lines;
+    for (const reported_error& each : failure.errors) {
+        quotes.insert(quotes.end(), {each.test, each.type, each.message, each.assertion});
+        for (const source_place& frame : each.frames)
+            quotes.insert(quotes.end(), {frame.function, frame.statement});
+    }
+    for (std::string& each : quotes) each = stable_words(each);
+    std::erase(quotes, "");
+    const std::string words = stable_words(explanation);
+    return !quotes.empty() && std::ranges::all_of(quotes, [&](const std::string& it) {
+        return words.find(it) != std::string::npos;
+    });
+}
+
+/// For an entry of an earlier release, which has no identity. The trace has only the last lines of
+/// output, so two bugs can have one hash. An equal hash shows the same bug only if the files are
+/// unchanged too.
+bool is_same_bug(const application& app, const counterexample& entry, const trial_report& replay) {
+    const std::optional<program_failure>& failure = replay.violation.value().failure;
+    return failure && ((replay.trace_hash == entry.trace_hash && has_same_files(app, entry)) ||
+                       is_quoted_in(entry.violation.explanation, *failure));
+}
+
+}  // namespace
+
+known_bugs::known_bugs(const catalog& systems, const std::vector<stored_schedule>& inputs,
+                       const isolation_options& isolation)
+    : systems_(systems), isolation_(isolation) {
+    for (const stored_schedule& each : inputs) entries_.push_back({each});
+}
+
+const std::optional<trial_report>& known_bugs::present_failure(entry& stored) const {
+    if (stored.is_replayed) return stored.failure;
+    const replayed replay = replay_alone(systems_, stored.input, isolation_);
+    stored.is_replayed = true;
+    if (replay.reproduces() && !replay.fails_differently) stored.failure = replay.outcome.report;
+    return stored.failure;
+}
+
+bool known_bugs::explains(const application& app, const failure_cause& cause) {
+    return std::ranges::any_of(entries_, [&](entry& it) {
+        const counterexample& finding = it.input.finding.value();
+        failure_cause stored = cause_of(app, {finding.schedule, finding.violation});
+        const bool lacks_identity = !stored.identity && cause.identity;
+        if (lacks_identity) stored.identity = cause.identity;  // until the replay has shown it
+        if (!is_explained_by(cause, stored)) return false;
+        const std::optional<trial_report>& replay = present_failure(it);
+        if (!replay || !lacks_identity) return replay.has_value();
+        stored.identity = replay->violation.value().identity;
+        return is_same_bug(app, finding, *replay) && is_explained_by(cause, stored);
+    });
+}
+
+bool known_bugs::has_entry_for(const violation& problem) {
+    return std::ranges::any_of(entries_, [&](entry& it) {
+        if (!same_failure(it.input.finding.value().violation, problem)) return false;
+        const std::optional<trial_report>& replay = present_failure(it);
+        return replay && same_failure(replay->violation.value(), problem);
+    });
+}
+
+std::vector<stored_schedule> entries_about(const application& app, const schedule& base,
+                                           std::vector<stored_schedule> entries) {
+    std::erase_if(entries, [&](const stored_schedule& it) {
+        return !it.finding || it.finding->status == counterexample_status::fixed ||
+               !is_about(app, it) || !has_parameters_of(app, base, it.schedule);
+    });
+    return entries;
+}
+
+std::vector<stored_schedule> entries_in(const std::string& corpus_file) {
+    const auto store = corpus::open(corpus_file, corpus::access::read);
+    if (!store && store.error().code == error_code::not_found) return {};
+    return read_schedules(corpus_file);
+}
+
+std::vector<stored_schedule> entries_next_to(const stored_schedule& input) {
+    std::vector<stored_schedule> entries;
+    const auto unless_unreadable = [](const auto& read) {
+        try {
+            read();
+        } catch (const failure&) {
+            // It excuses nothing.
+        }
+    };
+    unless_unreadable([&] {
+        if (input.collection.empty()) return;
+        if (!fs::is_directory(input.collection)) {
+            entries = entries_in(input.collection);
+            return;
+        }
+        for (const fs::path& each : schedule_files_in(input.collection))
+            unless_unreadable([&] { entries.push_back(read_schedule(each)); });
+    });
+    std::erase_if(entries, [&](const stored_schedule& it) {
+        return !it.finding || it.finding->id == input.finding.value().id;
+    });
+    return entries;
+}
+
+}  // namespace partita::engine

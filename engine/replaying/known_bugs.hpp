@@ -1,0 +1,51 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <engine/replaying/schedule_source.hpp>
+#include <partita/trials/causes.hpp>
+#include <partita/workers/isolation.hpp>
+
+namespace partita::engine {
+
+/// Stored counterexamples, as a reason to pass over a failure. A status in a corpus is only as new
+/// as the last regress, so an entry counts only after a replay has shown that it still fails.
+class known_bugs {
+   public:
+    /// The catalog must outlive this.
+    known_bugs(const catalog&, const std::vector<stored_schedule>&, const isolation_options&);
+
+    /// Whether an entry explains a failure with this cause; see is_explained_by().
+    [[nodiscard]] bool explains(const application&, const failure_cause&);
+
+    /// Whether an entry has this failure, by whichever faults.
+    [[nodiscard]] bool has_entry_for(const violation&);
+
+   private:
+    struct entry {
+        stored_schedule input;
+        bool is_replayed = false;
+        std::optional<trial_report> failure{};  ///< of the replay, if it fails as stored
+    };
+
+    [[nodiscard]] const std::optional<trial_report>& present_failure(entry&) const;
+
+    const catalog& systems_;
+    isolation_options isolation_;
+    std::vector<entry> entries_;
+};
+
+/// The counterexamples that are about this application with these parameters, and are not marked
+/// as fixed. `base` has the parameters.
+[[nodiscard]] std::vector<stored_schedule> entries_about(const application&, const schedule& base,
+                                                         std::vector<stored_schedule>);
+
+/// All entries of a corpus. A missing file has none. Throws failure if it is unusable.
+[[nodiscard]] std::vector<stored_schedule> entries_in(const std::string& corpus_file);
+
+/// The other counterexamples of the corpus or directory of this one, if they can be read.
+[[nodiscard]] std::vector<stored_schedule> entries_next_to(const stored_schedule&);
+
+}  // namespace partita::engine

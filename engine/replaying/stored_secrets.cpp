@@ -1,0 +1,108 @@
+#include <engine/replaying/stored_secrets.hpp>
+
+#include <sstream>
+
+#include <engine/replaying/stored_inputs.hpp>
+#include <engine/wording/failure.hpp>
+#include <partita/text/list.hpp>
+#include <partita/text/secrets.hpp>
+#include <partita/text/shell_words.hpp>
+
+namespace partita::engine {
+namespace {
+
+/// Each line of this input is `NAME DIGEST`.
+constexpr const char* secrets_input = "secrets";
+
+/// Those of the application's file, and the variables that the text has marks for.
+secret_values secrets_for(const application& app, const std::string& text) {
+    secret_values values = app.file ? app.file->secrets : secret_values{};
+    add_marked_variables(text, values);
+    return values;
+}
+
+/// The parameters with these names stay as they are.
+schedule with_changed_texts(const schedule& input, const auto& change,
+                            const std::vector<std::string>& exceptions) {
+    const std::string before = to_json(input);
+    const std::string after = change(before);
+    if (after == before) return input;
+    schedule changed = value_or_throw(parse_schedule_json(after, "a schedule"));
+    for (const std::string& name : exceptions) {
+        const auto own = input.application.parameters.find(name);
+        if (own != input.application.parameters.end())
+            changed.application.parameters[name] = own->second;
+    }
+    return changed;
+}
+
+void change_texts(violation& problem, const auto& change) {
+    problem.explanation = change(problem.explanation);
+    if (!problem.identity) return;
+    problem.identity->text = change(problem.identity->text);
+    problem.identity->statements = change(problem.identity->statements);
+}
+
+}  // namespace
+
+counterexample without_secrets(const application& app, const counterexample& finding) {
+    const std::string description = to_json(finding.schedule) + (app.file ? app.file->text : "");
+    const secret_values values = secrets_for(app, description);
+    const auto mask = [](const std::string& it) { return masked(it); };
+    counterexample entry = finding;
+    change_texts(entry.violation, mask);
+    for (auto& [name, text] : entry.inputs) {
+        if (name != app.file_parameter && name != secrets_input) text = mask(text);
+    }
+    std::vector<std::string> digests;
+    for (const std::string& name : marked_names(description)) {
+        if (values.contains(name))
+            digests.push_back(name + " " + digest_of_secret(name, values.at(name)));
+    }
+    if (!digests.empty()) entry.inputs.try_emplace(secrets_input, joined(digests, "\n"));
+    // The file must be found before its secrets are known.
+    return with_schedule(entry, with_changed_texts(finding.schedule, mask, {app.file_parameter}));
+}
+
+counterexample without_former_secrets(const application& app, counterexample finding) {
+    const auto text = finding.inputs.find(app.file_parameter);
+    if (app.file && text != finding.inputs.end() && !finding.inputs.contains(secrets_input) &&
+        !app.file->secrets.empty()) {
+        // Another text may have values that are no longer known.
+        text->second = is_same_description(*app.file, text->second)
+                           ? app.file->text
+                           : "# removed, because it may have had secrets\n";
+    }
+    return without_secrets(app, finding);
+}
+
+void restore_secrets(const application& app, stored_schedule& read) {
+    const secret_values values = secrets_for(app, to_json(read.schedule));
+    if (values.empty()) return;
+    const auto unmask = [&](const std::string& it) { return unmasked(it, values); };
+    // These keep their marks until a program starts.
+    read.schedule = with_changed_texts(read.schedule, unmask, {"command", "env"});
+    if (!read.finding) return;
+    change_texts(read.finding->violation, unmask);
+    for (auto& [name, text] : read.finding->inputs) {
+        if (name != app.file_parameter) text = unmask(text);
+    }
+    std::istringstream digests(stored_input(*read.finding, secrets_input));
+    for (std::string name, digest; digests >> name >> digest;) {
+        if (values.contains(name) && digest_of_secret(name, values.at(name)) != digest)
+            read.notices.push_back("the value of " + name +
+                                   " is not as it was when the counterexample was stored");
+    }
+}
+
+bool is_same_description(const application_file& file, const std::string& stored) {
+    if (stored == file.text || file.secrets.empty()) return stored == file.text;
+    auto lines = shell_words(file.text, file.path);
+    if (!lines) return false;
+    for (word_line& line : *lines) {
+        for (std::string& word : line.words) word = unmasked(word, file.secrets);
+    }
+    return lines == shell_words(stored, file.path).value_or(std::vector<word_line>{});
+}
+
+}  // namespace partita::engine

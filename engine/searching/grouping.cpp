@@ -1,0 +1,62 @@
+#include <engine/searching/grouping.hpp>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+
+#include <partita/text/failure_words.hpp>
+#include <partita/text/program_failure.hpp>
+
+namespace partita::engine {
+namespace {
+
+/// The lines that speak of a failure, in order and without numbers. A known format or a signal
+/// identifies a failure better, so it has none then.
+std::vector<std::string> complaints_of(const violation& problem) {
+    std::vector<std::string> complaints;
+    if (!problem.failure || !problem.failure->errors.empty() || !problem.failure->signal.empty())
+        return complaints;
+    for (const std::string& line : problem.failure->lines) {
+        if (speaks_of_failure(line)) complaints.push_back(stable_words(line));
+    }
+    return complaints;
+}
+
+}  // namespace
+
+failure_cause symptom_of(const violation& problem) {
+    return {problem.property + ": " + problem.kind, {}, problem.identity};
+}
+
+bug_group* bug_with(std::span<bug_group> bugs, const failure_cause& cause) {
+    const auto bug = std::ranges::find_if(
+        bugs, [&](const bug_group& it) { return is_explained_by(cause, it.cause); });
+    return bug == bugs.end() ? nullptr : &*bug;
+}
+
+std::vector<std::size_t> first_with_same_cause(std::span<const violation> failures) {
+    std::map<std::string, std::size_t> counts;  // of the failures with that complaint
+    std::size_t complaining = 0;
+    for (const violation& each : failures) {
+        const std::vector<std::string> complaints = complaints_of(each);
+        if (!complaints.empty()) ++complaining;
+        for (const std::string& text : std::set(complaints.begin(), complaints.end()))
+            ++counts[text];
+    }
+    std::map<std::string, std::size_t> causes;
+    std::vector<std::size_t> firsts;
+    firsts.reserve(failures.size());
+    for (const violation& each : failures) {
+        std::vector<std::string> complaints = complaints_of(each);
+        std::erase_if(complaints, [&](const auto& it) { return counts.at(it) == complaining; });
+        const std::size_t own = firsts.size();
+        firsts.push_back(
+            complaints.empty()
+                ? own
+                : causes.emplace(each.kind + "\n" + complaints.back(), own).first->second);
+    }
+    return firsts;
+}
+
+}  // namespace partita::engine

@@ -1,0 +1,191 @@
+#include <engine/searching/reducing.hpp>
+
+#include <algorithm>
+#include <array>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include <utility>
+
+#include <engine/searching/filtering_runner.hpp>
+#include <partita/trials/delays.hpp>
+#include <partita/trials/reducer.hpp>
+#include <partita/trials/stalls.hpp>
+#include <partita/trials/supervision.hpp>
+
+namespace partita::engine {
+namespace {
+
+bool exposes_first_start(const schedule& input) {
+    const auto has = [&](std::string_view name, std::string_view value) {
+        const auto& parameters = input.application.parameters;
+        const auto entry = parameters.find(std::string(name));
+        return entry != parameters.end() && entry->second == value;
+    };
+    return has(partita::detail::setup_sync_parameter, "off") ||
+           has(partita::detail::first_start_parameter, "on");
+}
+
+/// A failure that needs the first start of a server counts because an operation had been
+/// acknowledged. This runner keeps that operation in the shrunk schedule: it reports that a trial
+/// holds if it would belong to the first start.
+class acknowledging_runner final : public filtering_runner {
+   public:
+    using filtering_runner::filtering_runner;
+
+   private:
+    sink filtered(std::span<const trial_request> requests, const sink& callback) override {
+        return [requests, &callback](std::size_t index, const trial_report& report) {
+            if (report.verdict != verdict::violated || report.tally.has_acknowledged ||
+                !exposes_first_start(*requests[index].base))
+                return callback(index, report);
+            callback(index, without_failure(report));
+        };
+    }
+};
+
+struct reduction {
+    const application& app;
+    runner& trials;
+    const delay_screen& delays;
+    const reduction_options& options;
+    const shrink_outcome before;
+    reduced_failure result{before};
+    std::optional<schedule> by_packets{};  ///< see shrunk_failure
+};
+
+std::set<std::uint64_t> errors_in(const trial_report& report) {
+    std::set<std::uint64_t> digests;
+    if (!report.violation || !report.violation->failure) return digests;
+    for (const reported_error& each : report.violation->failure->errors)
+        digests.insert(digest_of_error(each));
+    return digests;
+}
+
+/// Whether a trial has some of the errors of another, but not all, and no further one.
+bool has_part_of_errors(const trial_report& part, const trial_report& whole) {
+    const std::set<std::uint64_t> some = errors_in(part);
+    const std::set<std::uint64_t> all = errors_in(whole);
+    return part.verdict == verdict::violated && !some.empty() && some.size() < all.size() &&
+           std::ranges::includes(all, some);
+}
+
+shrink_outcome measured(const shrink_outcome& failure, runner& trials) {
+    shrink_outcome least = with_least_delay(failure.smallest, failure.report, trials);
+    if (!least.minimal) throw interrupted{};
+    return least;
+}
+
+/// Most failures do not need the first files that their trial has left unsynced.
+void sync_first_files(reduction& state) {
+    const std::string name(partita::detail::setup_sync_parameter);
+    shrink_outcome& failure = state.result.shrunk;
+    schedule synced = failure.smallest;
+    if (state.options.shrinks && !state.options.shrink.fixed_parameters.contains(name) &&
+        synced.application.parameters.erase(name) != 0)
+        reducer(failure, state.trials).try_candidate(std::move(synced));
+}
+
+shrunk_failure shrunk_with_acknowledgement(reduction& state) {
+    const shrink_outcome& failure = state.result.shrunk;
+    const auto shrunk = [&](const schedule& input, runner& trials) {
+        return shrink_failure(state.app, input, trials, state.options.shrink);
+    };
+    if (!failure.report.tally.has_acknowledged || !exposes_first_start(failure.smallest))
+        return shrunk(failure.smallest, state.trials);
+    acknowledging_runner acknowledging(state.trials);
+    shrunk_failure first = shrunk(failure.smallest, acknowledging);
+    if (exposes_first_start(first.result.smallest) || !first.result.minimal) return first;
+    // It has not needed the first start, so it may not need that operation either.
+    shrunk_failure second = shrunk(first.result.smallest, state.trials);
+    second.result.trials += first.result.trials;
+    return second;
+}
+
+void shrink_or_confirm(reduction& state) {
+    shrink_outcome& failure = state.result.shrunk;
+    if (!state.options.shrinks) {
+        // With the report that a shrink would have.
+        failure.report = state.trials.run_one({&failure.smallest, {}, wanted::sites});
+        return;
+    }
+    shrunk_failure smallest = shrunk_with_acknowledgement(state);
+    smallest.result.trials += failure.trials;
+    failure = std::move(smallest.result);
+    state.by_packets = std::move(smallest.by_packets);
+}
+
+/// Fewer stalls can need more delay, if they cause the same failure through a timeout.
+void keep_race(reduction& state) {
+    shrink_outcome& failure = state.result.shrunk;
+    const shrink_outcome& before = state.before;
+    if (!state.options.shrinks || !state.delays.is_doubtful(failure.smallest, failure.report) ||
+        !state.delays.allows(delay_of(without_unmet_stalls(before.smallest, before.report))) ||
+        state.delays.allows(delay_of(measured(failure, state.trials).smallest)))
+        return;
+    shrink_outcome least = with_least_delay(before.smallest, before.report, state.trials);
+    least.trials += failure.trials;
+    failure = std::move(least);
+}
+
+void try_kills(reduction& state) {
+    if (!state.by_packets) return;
+    state.result.power_loss = power_loss_of(state.app, *state.by_packets,
+                                            state.result.shrunk.report.verdict, state.trials);
+}
+
+/// Two races in one suite can fail two tests in one trial, which is no third bug. If a stall is
+/// needed for only some of the errors, removes it.
+void separate_bugs(reduction& state) {
+    constexpr std::size_t stalls_max = 16;
+    shrink_outcome& failure = state.result.shrunk;
+    while (errors_in(failure.report).size() > 1 && stall_count(failure.smallest) > 1 &&
+           failure.smallest.deviations.size() <= stalls_max) {
+        std::optional<shrink_outcome> part;
+        for (const deviation& each : failure.smallest.deviations) {
+            schedule candidate = failure.smallest;
+            std::erase(candidate.deviations, each);
+            trial_report report = state.trials.run_one({&candidate, {}, wanted::sites});
+            ++failure.trials;
+            if (!has_part_of_errors(report, failure.report)) continue;
+            const auto& is_known = state.options.is_known;
+            if (!part || !is_known ||
+                !is_known(cause_of(state.app, {candidate, report.violation.value()})))
+                part = {std::move(candidate), std::move(report), 0, false};
+        }
+        if (!part) return;
+        part->trials = failure.trials;
+        failure = std::move(*part);
+    }
+}
+
+/// The schedule keeps its longer stalls, whose margin survives small edits of the program.
+void measure_delay(reduction& state) {
+    if (!state.delays.applies() || state.result.shrunk.report.verdict != verdict::violated) return;
+    const shrink_outcome least = measured(state.result.shrunk, state.trials);
+    state.result.delay_min = delay_of(least.smallest);
+    state.result.sleep = state.delays.sleep_in(least, state.trials);
+}
+
+constexpr std::array reduction_passes{sync_first_files, shrink_or_confirm, keep_race,
+                                      try_kills,        separate_bugs,     measure_delay};
+
+}  // namespace
+
+reduced_failure reduce_failure(const application& app, shrink_outcome failure, runner& trials,
+                               const delay_screen& delays, const reduction_options& options) {
+    reduction state{.app = app,
+                    .trials = trials,
+                    .delays = delays,
+                    .options = options,
+                    .before = std::move(failure)};
+    try {
+        for (const auto each : reduction_passes) each(state);
+    } catch (const interrupted&) {
+        // It stays as the last pass has left it.
+    }
+    return std::move(state.result);
+}
+
+}  // namespace partita::engine
