@@ -1,4 +1,6 @@
 # The engine neither prints nor reads an option.
+add_subdirectory(editing)
+add_subdirectory(shrinking)
 add_subdirectory(drawing)
 add_subdirectory(workers)
 add_subdirectory(wording)

@@ -49,7 +49,7 @@ function(partita_add_tests name)
         # These tests use the private headers of all that searches and judges programs.
         target_link_libraries(
             ${target} PRIVATE partita::process_cluster partita::workloads partita::test_lists)
-        foreach(folder IN ITEMS sim/linux/src engine/drawing/src
+        foreach(folder IN ITEMS sim/linux/src engine/drawing/src engine/shrinking/src
                                 entrances/cluster/src)
             target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR}/${folder})
         endforeach()

@@ -1,2 +1,2 @@
-# Random search, shrinking, and the search for a failure near a stored schedule.
-partita_add_library(exploration WARM PRECOMPILED trials PUBLIC partita::histories)
+# Draws the schedules of a random search. explore() also shrinks the failure that it finds.
+partita_add_library(exploration WARM PUBLIC partita::shrinking PRIVATE partita::editing)

@@ -1,7 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <failures/anchoring.hpp>
+#include <anchoring.hpp>
 
 #include "greeting_application.hpp"
 

@@ -1,7 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <failures/candidates.hpp>
+#include <candidates.hpp>
 
 #include "greeting_application.hpp"
 

@@ -1,8 +1,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <failures/work_budget.hpp>
 #include <partita/trials/neighbourhood.hpp>
+#include <work_budget.hpp>
 
 #include "greeting_application.hpp"
 

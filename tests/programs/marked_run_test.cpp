@@ -1,7 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <failures/marked_run.hpp>
+#include <marked_run.hpp>
 
 #include "greeting_application.hpp"
 

@@ -1,7 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <failures/placements.hpp>
+#include <placements.hpp>
 
 #include "greeting_application.hpp"
 

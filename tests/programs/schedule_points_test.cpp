@@ -1,7 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <failures/schedule_points.hpp>
+#include <schedule_points.hpp>
 
 #include "greeting_application.hpp"
 

@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include <engine/editing/schedule_parts.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/runtime/random_source.hpp>
 #include <partita/schedules/trial.hpp>
@@ -20,16 +21,6 @@
 #include "actor_odds.hpp"
 
 namespace partita::detail {
-
-/// The `latency` of some random schedules. It reorders messages sent at about the same time.
-inline constexpr std::string_view jittering_latency = "uniform:100us..2ms";
-
-[[nodiscard]] duration longest_wait(const schedule&);
-
-/// Returns the labels that a message may wait for: messages to and timers at its destination, after
-/// it was sent.
-[[nodiscard]] std::vector<std::string_view> events_after(std::string_view message,
-                                                         const label_list& sites);
 
 /// The action at the site. For a wait, draws what it waits for from `sites`, those of a trial.
 [[nodiscard]] deviation draw_deviation_at(std::string_view site, site_action,
@@ -60,11 +51,6 @@ const auto& pick_weighted(const auto& items, random_source& random, const auto& 
     auto chosen = std::begin(items);
     for (; rest >= weight_of(*chosen); ++chosen) rest -= weight_of(*chosen);
     return *chosen;
-}
-
-template <typename T>
-auto iterator_at(std::vector<T>& items, std::size_t index) {
-    return items.begin() + static_cast<std::ptrdiff_t>(index);
 }
 
 /// Generates schedules within a plan and learns from their trials. Some are new sequences of

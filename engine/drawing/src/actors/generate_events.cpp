@@ -44,19 +44,6 @@ std::size_t size_of(const schedule& input) { return input.steps.size() + input.d
 
 }  // namespace
 
-std::vector<std::string_view> events_after(std::string_view message, const label_list& sites) {
-    const std::string_view target = site_parts(message).event_node();
-    std::vector<std::string_view> events;
-    bool is_sent = false;
-    for (const std::string_view label : sites) {
-        if (!std::exchange(is_sent, is_sent || label == message)) continue;
-        const site_parts site(label);
-        const bool is_event = is_site_of(site_place::arriving, site) || site.verb() == "timer";
-        if (is_event && site.event_node() == target) events.push_back(label);
-    }
-    return events;
-}
-
 deviation draw_deviation_at(std::string_view site, site_action action, const label_list& sites,
                             random_source& random) {
     if (action.form->argument == fault_word::event) {
@@ -68,15 +55,6 @@ deviation draw_deviation_at(std::string_view site, site_action action, const lab
     if (action.form->waits() && action.form->argument == fault_word::bit)
         action.arguments.bit = 1 + random.below(std::uint64_t{1} << random.below(4));
     return {std::string(action.form->verb), site_label(site), words_of(action)};
-}
-
-duration longest_wait(const schedule& input) {
-    duration longest{0};
-    for (const step& each : input.steps) {
-        if (const auto* const wait = std::get_if<wait_step>(&each))
-            longest = std::max<duration>(longest, wait->duration);
-    }
-    return longest;
 }
 
 /// Two or three commands at the same time, different ones on different nodes where possible.

@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include <engine/editing/timed_steps.hpp>
 #include <partita/faults/fault.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
@@ -12,7 +13,6 @@
 #include "actors/generate.hpp"
 #include "program_generator.hpp"
 #include "search_odds.hpp"
-#include "timed_steps.hpp"
 
 namespace partita::detail {
 namespace {

@@ -5,12 +5,12 @@
 #include <bit>
 #include <utility>
 
+#include <engine/editing/timed_steps.hpp>
 #include <partita/trials/supervision.hpp>
 
 #include "actors/generate.hpp"
 #include "program_generator.hpp"
 #include "search_odds.hpp"
-#include "timed_steps.hpp"
 
 namespace partita::detail {
 

@@ -6,6 +6,7 @@
 #include <iterator>
 #include <utility>
 
+#include <engine/editing/timed_steps.hpp>
 #include <partita/text/assert.hpp>
 #include <partita/text/duration.hpp>
 
@@ -13,7 +14,6 @@
 #include "program_generator.hpp"
 #include "search_odds.hpp"
 #include "site_names.hpp"
-#include "timed_steps.hpp"
 
 namespace partita::detail {
 namespace {

@@ -2,9 +2,8 @@
 
 #include <vector>
 
+#include <engine/editing/timed_steps.hpp>
 #include <partita/trials/application.hpp>
-
-#include "timed_steps.hpp"
 
 namespace partita::detail {
 

@@ -6,6 +6,7 @@
 #include <iterator>
 #include <utility>
 
+#include <engine/editing/timed_steps.hpp>
 #include <partita/faults/active_faults.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
@@ -16,7 +17,6 @@
 #include <partita/trials/violation_kinds.hpp>
 
 #include "search_odds.hpp"
-#include "timed_steps.hpp"
 
 namespace partita::detail {
 namespace {

@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <iterator>
 
+#include <engine/editing/timed_steps.hpp>
 #include <partita/faults/fault.hpp>
 #include <partita/text/assert.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/trials/cluster_offer.hpp>
 
 #include "actors/generate.hpp"
-#include "timed_steps.hpp"
 
 namespace partita::detail {
 namespace {

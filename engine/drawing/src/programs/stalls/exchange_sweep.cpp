@@ -5,10 +5,9 @@
 #include <string_view>
 #include <vector>
 
+#include <engine/editing/place_table.hpp>
 #include <partita/runtime/thread_site_port.hpp>
 #include <partita/text/assert.hpp>
-
-#include "place_table.hpp"
 
 namespace partita::detail {
 namespace {

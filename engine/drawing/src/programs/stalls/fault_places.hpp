@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "place_table.hpp"
+#include <engine/editing/place_table.hpp>
 
 namespace partita::detail {
 

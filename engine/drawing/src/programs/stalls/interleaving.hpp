@@ -1,6 +1,6 @@
 #pragma once
 
-#include "place_table.hpp"
+#include <engine/editing/place_table.hpp>
 
 namespace partita::detail {
 

@@ -1,8 +1,7 @@
 #pragma once
 
+#include <engine/editing/place_table.hpp>
 #include <partita/faults/plan.hpp>
-
-#include "place_table.hpp"
 
 namespace partita::detail {
 

@@ -4,6 +4,7 @@
 #include <optional>
 #include <set>
 
+#include <engine/editing/place_table.hpp>
 #include <partita/faults/plan.hpp>
 #include <partita/trials/stalls.hpp>
 
@@ -12,7 +13,6 @@
 #include "fault_places.hpp"
 #include "interleaving.hpp"
 #include "inventory.hpp"
-#include "place_table.hpp"
 
 namespace partita::detail {
 

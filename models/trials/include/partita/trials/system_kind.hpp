@@ -13,8 +13,8 @@
 
 /// The seam between general code and the two kinds of system under test: actors and programs.
 /// General code calls these parts and never asks which kind it has. The parts for actors are in
-/// models/trials/src/actor_system.cpp, and those for programs in models/trials/src/programs. Shapes and
-/// reductions, which belong to engine/drawing, are selected in the same way.
+/// models/trials/src/actor_system.cpp, and those for programs in models/trials/src/programs. Shapes
+/// and reductions, which belong to the engine, are selected in the same way.
 namespace partita::detail {
 
 class trial_attachment;

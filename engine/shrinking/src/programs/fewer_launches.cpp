@@ -9,15 +9,14 @@
 #include <string_view>
 #include <utility>
 
+#include <engine/editing/schedule_parts.hpp>
+#include <engine/editing/timed_steps.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/placement.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/reducer.hpp>
-
-#include "actors/generate.hpp"
-#include "timed_steps.hpp"
 
 namespace partita::detail {
 namespace {

@@ -5,12 +5,12 @@
 
 #include <algorithm>
 
+#include <engine/editing/place_table.hpp>
 #include <partita/faults/thread_site.hpp>
 #include <partita/text/assert.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/trials/delays.hpp>
 
-#include "place_table.hpp"
 #include "stall_lengths.hpp"
 
 namespace partita {

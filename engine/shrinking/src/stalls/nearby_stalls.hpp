@@ -2,7 +2,7 @@
 
 #include <partita/trials/stalls.hpp>
 
-#include "failures/work_budget.hpp"
+#include "work_budget.hpp"
 
 namespace partita::detail {
 

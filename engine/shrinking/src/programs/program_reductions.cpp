@@ -15,10 +15,10 @@
 #include <partita/trials/causes.hpp>
 #include <partita/trials/delays.hpp>
 
-#include "failures/anchoring.hpp"
-#include "failures/candidates.hpp"
-#include "failures/reductions.hpp"
+#include "anchoring.hpp"
+#include "candidates.hpp"
 #include "fewer_launches.hpp"
+#include "reductions.hpp"
 #include "stalls/nearby_stalls.hpp"
 #include "usual_parameters.hpp"
 

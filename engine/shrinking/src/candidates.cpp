@@ -5,13 +5,12 @@
 #include <span>
 #include <variant>
 
+#include <engine/editing/schedule_parts.hpp>
 #include <partita/faults/fault.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/weaken.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
-
-#include "actors/generate.hpp"
 
 namespace partita::detail {
 namespace {
