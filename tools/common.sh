@@ -113,6 +113,11 @@ quietly() {
     return "$status"
 }
 
+# unit_folders: the folders of tests/ that are GoogleTest programs.
+unit_folders() {
+    sed -nE 's/^partita_add_unit_tests\(([^ ]+) .*/\1/p' "$root/tests/CMakeLists.txt"
+}
+
 # build_races FILE: builds the program whose traces tools/digests compares.
 build_races() {
     g++ -std=c++20 -static "$root/examples/threads/races.cpp" -o "$1"

@@ -17,7 +17,7 @@ CHAIN = ["app processes", "param STAGES=Xd MARK=none PAUSE_MS=400",
 def folder_with(program: str) -> Iterator[Path]:
     """Builds one of the programs that the tests have too."""
     with TemporaryDirectory() as scratch:
-        source = ROOT / "tests" / "processes" / "programs" / f"{program}.cpp"
+        source = ROOT / "tests" / "support" / "programs" / f"{program}.cpp"
         run_command(["c++", "-std=c++20", "-O1", "-static", source, "-o", program], cwd=scratch,
                     check=True)
         yield Path(scratch)

@@ -1,4 +1,4 @@
-// `partita why` and the pages of other commands. tests/page/check_why.py tests the page itself.
+// `partita why` and the pages of other commands. tests/cli/page/check_why.py tests the page itself.
 
 #include <gmock/gmock.h>
 

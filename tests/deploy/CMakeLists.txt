@@ -1,5 +1,4 @@
 # Tests of clusters of real processes.
-find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 add_test(
     NAME deploy.restarts_and_scaling_lose_no_acknowledged_write
     COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/rolling_restart.py

@@ -1,6 +1,5 @@
 # Runs the examples of the documentation against an installation of this build, and builds the site.
 # Only in the release build.
-find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 
 add_test(NAME docs.every_page_is_in_the_index_and_no_link_is_dead
          COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/check_index.py

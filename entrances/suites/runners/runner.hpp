@@ -17,7 +17,7 @@
 /// command, one that lists its tests, and one that follows it (see following.hpp). All may throw
 /// failure.
 ///
-/// Every runner keeps one contract, which tests/processes/check_runners.py checks:
+/// Every runner keeps one contract, which tests/entrances/suites/check_runners.py checks:
 ///
 /// - It lists each test that the user's command runs, under a name that is the same each time.
 /// - The command of a test runs exactly that test, once, with its fixtures and without a retry.

@@ -32,7 +32,7 @@ enum class gap_subject : std::uint8_t {
 };
 
 /// Something that an exhaustive search does not try: one line under `not tried`. Every other line
-/// that a schedule accepts must lead to an execution of the search; tests/closure
+/// that a schedule accepts must lead to an execution of the search; tests/faults/closure
 /// checks that.
 struct search_gap {
     gap_subject subject = gap_subject::kind;

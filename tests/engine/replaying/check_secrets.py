@@ -1,0 +1,201 @@
+"""check_secrets.py PARTITA [TEST...]: no result has the value of a secret; see docs/secrets.md.
+
+CI has no Compose, so compose/stand_in.py takes its place. tools/try_compose sets PARTITA_COMPOSE,
+and runs these tests with Compose itself.
+"""
+import base64
+import hashlib
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import unittest.mock
+
+from case import PARTITA, ROOT
+from cluster_case import write
+from image_case import ImageCase, script
+
+STORED = ROOT / "tests/entrances/compose"
+# Any eight bytes of a value show a leak.
+PLACES = ("dotenv", "command", "health", "process", "passed", "envfile", "variable", "file",
+          "config", "content", "hook", "own", "unused")
+VALUES = {it: "K" + hashlib.sha256(it.encode()).hexdigest()[:15] for it in PLACES}
+
+# Prints all that it has been given, sends it to the server, and fails if a lock is left.
+SERVICE = """all="$* $FROM_DOTENV $FROM_PROCESS $PASSED $FROM_FILE $OWN"
+all="$all $(cat /run/secrets/* /app.conf /inline.conf /settings | tr '\\n' ' ')"
+echo "started with $all"
+mkdir /lock || { echo "error: locked, $(cat /run/secrets/from_file) of $all" >&2; exit 1; }
+exec httpd -f -p 8000"""
+CLIENT = """secret=$(cat /run/secrets/from_file)
+wget -q -O- --post-data "password=B$secret" "http://al:$secret@api:8000/bot$secret/send"
+exit 0"""
+
+
+class SecretCase(ImageCase):
+    def variables(self, **values):
+        self.enterContext(unittest.mock.patch.dict(os.environ, values))
+
+    def assert_masked(self, name, content, values):
+        for value in values:
+            parts = [value[it:it + 8].encode() for it in range(len(value) - 7)]
+            parts += [base64.b64encode(b"." * it + value.encode())[4:-4] for it in range(3)]
+            self.assertEqual([it for it in parts if it in content], [], name)
+
+    def output(self, *words, code, values=VALUES.values()):
+        result = subprocess.run([PARTITA, *words], capture_output=True,
+                                env=os.environ | {"GITHUB_STEP_SUMMARY": "out/summary.md"})
+        text = result.stdout + result.stderr
+        self.assertEqual(result.returncode, code, text.decode())
+        self.assert_masked(words, text, values)
+        return text.decode()
+
+    def assert_files_masked(self, values=VALUES.values()):
+        files = [it for it in pathlib.Path("out").rglob("*") if it.is_file()]
+        self.assertTrue(files)
+        for each in files:
+            self.assert_masked(each, each.read_bytes(), values)
+
+
+class Compose(SecretCase):
+    def setUp(self):
+        super().setUp()
+        os.makedirs("bin")
+        os.makedirs("out")
+        os.symlink(os.environ.get("PARTITA_COMPOSE", STORED / "stand_in.py"),
+                   "bin/docker-compose")
+        os.chmod(write("bin/docker", "#!/bin/sh", "exit 1"), 0o755)
+        self.variables(PATH=os.path.abspath("bin") + ":" + os.environ["PATH"],
+                       OF_PROCESS=VALUES["process"], PASSED=VALUES["passed"],
+                       TOKEN=VALUES["variable"], CONFIG=VALUES["config"])
+        write(".env", *(f"{it.upper()}={VALUES[it]}" for it in (
+            "dotenv", "command", "health", "content", "hook", "own", "unused")), "SHORT=abc",
+              "WEAK=7391846", "LIMIT=1000000000")
+        write("app.env", "FROM_FILE=" + VALUES["envfile"])
+        write("token.txt", VALUES["file"])
+        image = self.image(script("serve", SERVICE), script("ask", CLIENT))
+        write("compose.yaml", json.dumps({
+            "services": {
+                "api": {
+                    "image": image, "restart": "always",
+                    "command": ["/serve", "--key=${COMMAND}", "--pin=${WEAK}"],
+                    "env_file": "app.env",
+                    "environment": {"FROM_DOTENV": "${DOTENV}", "FROM_PROCESS": "${OF_PROCESS}",
+                                    "PASSED": None, "PIN": "${SHORT}", "MODE": "as-written"},
+                    "healthcheck": {"test": ["CMD", "true", "${HEALTH}"], "interval": "1s"},
+                    "post_start": [{"command": ["echo", "${HOOK}"]}],
+                    "volumes": [{"type": "bind", "source": "./.env", "target": "/settings"}],
+                    "secrets": ["from_variable", "from_file"],
+                    "configs": [{"source": it, "target": f"/{it}.conf"}
+                                for it in ("app", "inline")]},
+                "user": {"image": image, "command": ["/ask"], "secrets": ["from_file"]}},
+            "secrets": {"from_variable": {"environment": "TOKEN"},
+                        "from_file": {"file": "token.txt"}},
+            "configs": {"app": {"environment": "CONFIG"}, "inline": {"content": "a: ${CONTENT}"}},
+            "x-partita": {"client": ["user"], "recovers": "30s", "env": {"OWN": "${OWN}"}}},
+            indent=1))
+
+    def search(self):
+        self.output("explore", "compose.yaml", "--seed=1", "--jobs=1", "--kinds=kill",
+                    "--trials=30", "--corpus=out/found.db", "--html=out/why.html",
+                    "--junit=out/junit.xml", "--trial-log=out/trials.jsonl", code=1)
+        [entry] = json.loads(self.output("corpus", "list", "--json", "--corpus=out/found.db",
+                                         code=0))
+        return entry["id"]
+
+    def test_no_output_has_a_value(self):
+        found = self.search()
+        for words, code in [
+                (["corpus", "export", "--all", "--out=out/regressions"], 0),
+                (["corpus", "show", found], 0), (["replay", found, "--trace"], 1),
+                (["replay", found, "--json"], 1), (["why", found, "--html=out/page.html"], 1)]:
+            self.output(*words, "--corpus=out/found.db", code=code)
+        self.output("regress", "--from=out/regressions", "--junit=out/regress.xml", code=1)
+        self.output("doctor", "compose.yaml", "--verbose", code=0)
+        log = self.output("run", "compose.yaml", "--trace", "--set=logs=on", code=0)
+        # So the programs have had the values.
+        for each in "COMMAND DOTENV OF_PROCESS PASSED FROM_FILE OWN TOKEN from_file".split():
+            self.assertIn("{secret:%s}" % each, log)
+        description = self.output("doctor", "--print", "compose.yaml", code=0)
+        self.assertIn("env api: MODE=as-written", description)
+        self.assertNotRegex(description, "abc|7391846")
+        json.loads(self.output("run", "compose.yaml", "--trace", "--json", code=0))
+        write("night.campaign", "explore compose.yaml --kinds kill --seeds 1..2 --trials 10")
+        self.output("campaign", "run", "night.campaign", "--out=out/night.db",
+                    "--junit=out/night.xml", code=1)
+        self.assert_files_masked()
+
+    def test_a_replay_takes_the_present_values_and_names_one_that_has_changed(self):
+        found = self.search()
+        text = self.output("replay", found, "--corpus=out/found.db", code=1)
+        self.assertIn("replay: exact", text)
+        self.assertNotIn("is not as it was", text)
+        self.variables(TOKEN="An0ther-Va1ue")
+        text = self.output("replay", found, "--corpus=out/found.db", code=1)
+        self.assertIn("the value of TOKEN is not as it was", text)
+        self.assertNotIn("has changed", text)
+
+
+class Variables(SecretCase):
+    VALUE = "k8 'Rq$2\"Lm7vB3nX1"
+    SCRIPT = 'test "${#KEY}" = 18 || exit 0; echo "error: $KEY is refused" >&2; exit 1'
+
+    def setUp(self):
+        super().setUp()
+        os.makedirs("out")
+        self.variables(KEY=self.VALUE)
+
+    def test_a_command_a_suite_and_a_crash_test_take_a_secret(self):
+        options = ["--env=secret:KEY", "--corpus=out/found.db"]
+        for words in (["explore", *options, "--", "sh", "-c", self.SCRIPT],
+                      ["test", *options, "--junit=out/a.xml", "--", "sh", "-c", self.SCRIPT],
+                      ["crash-test", *options, "--check", self.SCRIPT, "--", "touch", "a"]):
+            self.assertIn("{secret:KEY", self.output(*words, code=(2 if "--check" in words else 1),
+                                                     values=[self.VALUE]))
+        self.output("regress", "--corpus=out/found.db", code=1, values=[self.VALUE])
+        self.assert_files_masked([self.VALUE])
+        os.environ["KEY"] = ""
+        self.assertIn("the variable KEY is not set",
+                      self.partita("regress", "--corpus=out/found.db", code=4))
+
+    def test_a_stored_value_is_masked_after_it_has_changed(self):
+        corpus, former = "--corpus=out/found.db", VALUES["own"]
+        self.partita("explore", corpus, f"--env=KEY={former}", "--", "sh", "-c",
+                     'echo "error: $KEY" >&2; exit 1', code=1)
+        self.output("corpus", "mask", "--env=KEY", corpus, code=0)
+        self.assert_files_masked([former])
+
+    def test_a_cluster_file_takes_a_secret(self):
+        write("check", "#!/bin/sh", self.SCRIPT)
+        cluster = self.cluster("env: KEY={secret:KEY}", "client: sh check")
+        self.assertIn("error: {secret:KEY} is",
+                      self.output("run", cluster, code=1, values=[self.VALUE]))
+
+
+class FormerFiles(SecretCase):
+    def test_one_command_rewrites_them(self):
+        """An earlier version has written compose/former.schedule, for this project."""
+        self.variables(TOKEN=VALUES["variable"])
+        self.image(script("serve", "echo error: $(cat /run/secrets/key) >&2; exit 1"))
+        write("out/project.json", json.dumps({
+            "services": {"api": {"image": "oci:../image", "command": ["/serve"],
+                                 "secrets": ["key"]}},
+            "secrets": {"key": {"environment": "TOKEN"}}, "x-partita": {"client": ["api"]}}))
+        export = shutil.copy(STORED / "former.schedule", "out")
+        self.assertNotIn("has changed", self.output("regress", "--from=out", code=1))
+        self.output("corpus", "import", export, "--corpus=out/former.db", code=0)
+        for each in export, "out/former.db":
+            self.assertIn(VALUES["variable"].encode(), pathlib.Path(each).read_bytes())
+        self.output("corpus", "export", "--all", "--corpus=out/former.db", "--out=out/new", code=0)
+        for words in ["out"], ["--corpus=out/former.db"]:
+            self.assertIn("1 counterexample rewritten",
+                          self.output("corpus", "mask", *words, code=0))
+            self.assertIn("0 counterexamples", self.output("corpus", "mask", *words, code=0))
+        self.assert_files_masked()
+        for each in "--from=out", "--corpus=out/former.db":
+            self.assertIn("reproduces", self.output("regress", each, code=1))
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,13 @@
+set(check_style ${CMAKE_CURRENT_SOURCE_DIR}/check_style.py)
+add_test(NAME style.holds_in_the_whole_tree
+         COMMAND Python3::Interpreter ${check_style} ${PROJECT_SOURCE_DIR})
+add_test(NAME style.rules_find_what_they_ban COMMAND Python3::Interpreter ${check_style} --self)
+set_tests_properties(style.holds_in_the_whole_tree style.rules_find_what_they_ban
+                     PROPERTIES LABELS style)
+add_test(NAME style.lint_finds_planted_mistakes
+         COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/check_tidy.py)
+add_test(NAME style.lint_finds_sources_that_need_their_neighbours
+         COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/check_compile_alone.py)
+set_tests_properties(style.lint_finds_planted_mistakes
+                     style.lint_finds_sources_that_need_their_neighbours
+                     PROPERTIES LABELS style SKIP_REGULAR_EXPRESSION "OK \\(skipped")
