@@ -4,6 +4,7 @@
 #include <vector>
 
 #include <partita/applications/commit.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/schedules/search.hpp>
 #include <partita/trials/run.hpp>
 

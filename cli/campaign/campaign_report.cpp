@@ -16,6 +16,7 @@
 #include <partita/corpus/corpus.hpp>
 #include <partita/faults/thread_site.hpp>
 #include <partita/schedules/codec.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/schedules/signature.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>

@@ -13,6 +13,7 @@
 #include <engine/searching/power_loss.hpp>
 #include <engine/wording/outcome_text.hpp>
 #include <partita/faults/fault_row.hpp>
+#include <partita/faults/kind.hpp>
 #include "debugging.hpp"
 #include "stored_commands.hpp"
 

@@ -4,6 +4,7 @@
 
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/gaps.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/schedules/codec.hpp>
 
 #include <cli/options/plan_options.hpp>

@@ -12,6 +12,7 @@
 #include <engine/searching/exploration.hpp>
 #include <engine/searching/findings.hpp>
 #include <engine/wording/outcome_text.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/trials/programs.hpp>
 #include <partita/trials/system_kind.hpp>
 #include <partita/workers/interruptions.hpp>

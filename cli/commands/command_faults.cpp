@@ -4,6 +4,7 @@
 #include <cli/report/terminal.hpp>
 #include <engine/wording/json_report.hpp>
 #include <partita/faults/fault_row.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/text/list.hpp>
 #include <partita/trials/programs.hpp>
 

@@ -3,6 +3,7 @@
 
 #include <partita/corpus/corpus.hpp>
 #include <partita/schedules/codec.hpp>
+#include <partita/schedules/excuses.hpp>
 
 #include <cli/options/reproduction.hpp>
 #include <cli/options/trial_options.hpp>

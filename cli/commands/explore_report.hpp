@@ -19,6 +19,7 @@
 #include <engine/searching/exploration.hpp>
 #include <engine/searching/sensitivity.hpp>
 #include <engine/wording/outcome_text.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/delays.hpp>
 #include <partita/trials/host_names.hpp>

@@ -15,6 +15,7 @@
 #include <entrances/crash_test/crash_search.hpp>
 #include <partita/applications/crash_test.hpp>
 #include <partita/applications/processes.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/trials/violation_kinds.hpp>

@@ -22,6 +22,7 @@
 #include <partita/processes/call_support.hpp>
 #include <partita/processes/process_actor.hpp>
 #include <partita/runtime/node.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/host_names.hpp>

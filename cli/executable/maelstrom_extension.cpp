@@ -7,6 +7,7 @@
 #include <array>
 
 #include <cli/options/reproduction.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/trials/host_names.hpp>
 #include <partita/workers/interruptions.hpp>

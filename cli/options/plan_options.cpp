@@ -7,6 +7,7 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/faults/fault_row.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>

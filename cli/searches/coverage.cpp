@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <partita/faults/fault_row.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/runtime/trace_event.hpp>
 #include <partita/text/assert.hpp>
 #include <partita/text/duration.hpp>

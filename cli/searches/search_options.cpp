@@ -6,6 +6,7 @@
 #include <cli/report/failure.hpp>
 #include <cli/why/page.hpp>
 #include <engine/replaying/files.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>

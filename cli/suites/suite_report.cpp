@@ -12,6 +12,7 @@
 #include <engine/wording/json_report.hpp>
 #include <entrances/suites/failure_words.hpp>
 #include <partita/faults/fault_row.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/trials/host_names.hpp>

@@ -13,6 +13,7 @@
 #include <engine/replaying/version.hpp>
 #include <engine/wording/failure.hpp>
 #include <engine/wording/outcome_text.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/trials/system_kind.hpp>
 #include <partita/trials/violation_kinds.hpp>
 #include <partita/workers/interruptions.hpp>

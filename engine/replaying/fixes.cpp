@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include <partita/schedules/excuses.hpp>
 #include <partita/trials/violation_kinds.hpp>
 
 namespace partita::engine {

@@ -15,6 +15,7 @@
 #include <engine/wording/outcome_text.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/schedules/codec.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/text/assert.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/number.hpp>

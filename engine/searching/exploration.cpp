@@ -3,6 +3,7 @@
 #include <utility>
 
 #include <engine/searching/acting_faults.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/workers/interruptions.hpp>
 
 namespace partita::engine {

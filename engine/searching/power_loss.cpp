@@ -1,6 +1,7 @@
 #include <engine/searching/power_loss.hpp>
 
 #include <engine/wording/layout.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 #include <partita/trials/host_names.hpp>

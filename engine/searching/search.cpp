@@ -6,6 +6,7 @@
 
 #include <engine/replaying/catalog.hpp>
 #include <engine/replaying/counterexamples.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/trials/system_kind.hpp>
 #include <partita/trials/violation_kinds.hpp>
 #include <partita/workers/interruptions.hpp>

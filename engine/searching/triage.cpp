@@ -4,6 +4,7 @@
 #include <array>
 #include <string>
 
+#include <partita/schedules/excuses.hpp>
 #include <partita/trials/reducer.hpp>
 #include <partita/trials/supervision.hpp>
 

@@ -9,6 +9,7 @@
 
 #include <partita/runtime/node_events.hpp>
 #include <partita/schedules/codec.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/trials/account.hpp>
 #include <partita/trials/printed_history.hpp>
 

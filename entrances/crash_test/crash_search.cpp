@@ -16,6 +16,7 @@
 #include <engine/replaying/counterexamples.hpp>
 #include <engine/wording/failure.hpp>
 #include <partita/applications/crash_test.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/text/hash.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/violation_kinds.hpp>

@@ -5,6 +5,7 @@
 #include <engine/replaying/stored_inputs.hpp>
 #include <entrances/crash_test/crash_search.hpp>
 #include <partita/faults/fault_row.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/violation_kinds.hpp>

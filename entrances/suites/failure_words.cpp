@@ -8,6 +8,7 @@
 #include <engine/searching/sensitivity.hpp>
 #include <engine/wording/failure.hpp>
 #include <partita/faults/fault_row.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/shell_words.hpp>
 #include <partita/trials/test_parameters.hpp>

@@ -6,6 +6,7 @@
 
 #include <engine/wording/failure.hpp>
 #include <partita/runtime/random_source.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/text/list.hpp>
 #include <partita/trials/test_parameters.hpp>
 #include <partita/trials/violation_kinds.hpp>

@@ -13,6 +13,7 @@
 #include <entrances/suites/failure_keeper.hpp>
 #include <entrances/suites/first_run.hpp>
 #include <entrances/suites/group_search.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/own_program.hpp>
 #include <partita/text/shell_words.hpp>

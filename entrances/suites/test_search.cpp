@@ -11,6 +11,8 @@
 #include <engine/wording/failure.hpp>
 #include <entrances/suites/test_place.hpp>
 #include <partita/faults/fault_row.hpp>
+#include <partita/faults/kind.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/trials/delays.hpp>
 #include <partita/trials/supervision.hpp>

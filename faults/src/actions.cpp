@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include <partita/faults/event_site.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/faults/thread_site.hpp>
 #include <partita/runtime/thread_site_port.hpp>
 #include <partita/schedules/codec.hpp>

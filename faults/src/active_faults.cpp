@@ -1,4 +1,5 @@
 #include <partita/faults/active_faults.hpp>
+#include <partita/faults/kind.hpp>
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,5 @@
 #include <partita/faults/fault_offers.hpp>
+#include <partita/faults/kind.hpp>
 
 #include <algorithm>
 

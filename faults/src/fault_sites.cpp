@@ -1,4 +1,5 @@
 #include <partita/faults/fault_sites.hpp>
+#include <partita/faults/kind.hpp>
 
 #include <algorithm>
 

@@ -1,3 +1,4 @@
+#include <partita/faults/kind.hpp>
 #include <partita/faults/message_waits.hpp>
 
 #include <algorithm>
@@ -11,6 +12,11 @@
 #include "event_label.hpp"
 
 namespace partita {
+
+void message_waits::offer(const fault_plan& plan) {
+    plan_ = &plan;
+    delays_allowed_ = plan.reverses(fault_kind::delay) || plan.allows(fault_kind::local_order);
+}
 
 event_label message_waits::waiting_message::label() const {
     if (is_local()) return label_of_local(*message, local_ordinal);

@@ -1,3 +1,4 @@
+#include <partita/faults/kind.hpp>
 #include <partita/faults/program_faults.hpp>
 
 #include <partita/faults/nemesis.hpp>
@@ -98,6 +99,8 @@ void program_faults::count(fault_kind kind) {
     PARTITA_ASSERT(row_of(kind).effect != nullptr);
     ++counts_.at(static_cast<std::size_t>(kind));
 }
+
+void program_faults::count_stall() { count(fault_kind::stall); }
 
 program_fault_counts program_faults::counts() const {
     return {.kills = count_of(fault_kind::kill),

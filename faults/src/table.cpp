@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <partita/faults/fault_row.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/schedules/trial.hpp>
 #include <partita/text/assert.hpp>
 #include <partita/text/duration.hpp>
@@ -13,6 +14,8 @@
 
 namespace partita {
 namespace {
+
+static_assert(detail::custom_kind == fault_kind::custom);
 
 constexpr std::array names{
 #define PARTITA_NAME(name) std::string_view(#name),

@@ -1,3 +1,4 @@
+#include <partita/faults/kind.hpp>
 #include <partita/faults/weaken.hpp>
 
 #include <algorithm>

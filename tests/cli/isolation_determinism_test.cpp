@@ -10,6 +10,7 @@
 #include <vector>
 
 #include <partita/applications/commit.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/partita.hpp>
 #include <partita/schedules/search.hpp>
 

@@ -1,5 +1,6 @@
 #undef NDEBUG  // the planted assertion must fail in every build
 
+#include <partita/faults/kind.hpp>
 #include <partita/partita.hpp>
 #include <partita/workers/isolation.hpp>
 

@@ -8,6 +8,7 @@
 
 #include <engine/searching/exhaustive/divergence.hpp>
 #include <partita/cli/program.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/partita.hpp>
 
 namespace partita::test::reductions_command_test {

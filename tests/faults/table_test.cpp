@@ -7,6 +7,7 @@
 #include <string>
 
 #include <partita/faults/fault_row.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/faults/weaken.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/list.hpp>

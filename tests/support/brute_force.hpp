@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <partita/faults/fault_row.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/schedules/search.hpp>
 #include <partita/sim/workspace.hpp>

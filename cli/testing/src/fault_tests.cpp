@@ -1,3 +1,4 @@
+#include <partita/faults/kind.hpp>
 #include <partita/testing/fault_test.hpp>
 
 #include <cstdlib>

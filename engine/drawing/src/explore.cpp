@@ -1,3 +1,5 @@
+#include <partita/faults/kind.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/trials/explore.hpp>
 
 #include <algorithm>

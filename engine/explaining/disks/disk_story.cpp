@@ -9,6 +9,7 @@
 #include <engine/explaining/disks/call_text.hpp>
 #include <engine/explaining/disks/range_set.hpp>
 #include <engine/explaining/disks/recorded_trial.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>

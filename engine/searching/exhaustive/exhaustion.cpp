@@ -6,6 +6,7 @@
 
 #include <engine/searching/exhaustive/resumable_runner.hpp>
 #include <engine/searching/filtering_runner.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/schedules/worklist.hpp>
 #include <partita/text/assert.hpp>
 #include <partita/text/number.hpp>

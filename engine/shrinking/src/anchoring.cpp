@@ -7,6 +7,7 @@
 
 #include <partita/faults/event_site.hpp>
 #include <partita/faults/fault.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/text/assert.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/trials/reducer.hpp>

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <partita/schedules/codec.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/trials/neighbourhood.hpp>
 #include <partita/trials/reducer.hpp>
 #include <partita/trials/requests.hpp>

@@ -10,6 +10,7 @@
 #include <tuple>
 #include <utility>
 
+#include <partita/faults/kind.hpp>
 #include <partita/text/list.hpp>
 
 namespace partita::detail::nearby {

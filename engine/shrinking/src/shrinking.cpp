@@ -1,5 +1,6 @@
 // The stages of a whole shrink.
 
+#include <partita/faults/kind.hpp>
 #include <partita/trials/shrinking.hpp>
 
 #include <algorithm>

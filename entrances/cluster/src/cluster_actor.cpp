@@ -1,11 +1,11 @@
 #include "cluster_actor.hpp"
 
 #include <algorithm>
-#include <array>
 #include <deque>
 #include <utility>
 
 #include <partita/runtime/node.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>

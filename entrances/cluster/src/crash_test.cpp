@@ -1,6 +1,7 @@
 // The application `crash-test`: its parameters, phases and properties.
 
 #include <partita/applications/crash_test.hpp>
+#include <partita/schedules/excuses.hpp>
 
 #include <algorithm>
 #include <utility>

@@ -6,6 +6,7 @@
 
 #include <partita/runtime/machine_port.hpp>
 #include <partita/runtime/node.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/trials/violation_kinds.hpp>
 
 namespace partita::detail {

@@ -9,6 +9,7 @@
 
 #include <partita/applications/program_nodes.hpp>
 #include <partita/processes/threads.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/sim/trace.hpp>
 #include <partita/trials/account.hpp>
 #include <partita/trials/violation_kinds.hpp>

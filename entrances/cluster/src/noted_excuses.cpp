@@ -1,6 +1,7 @@
 #include "noted_excuses.hpp"
 
 #include <partita/processes/process_actor.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/trials/account.hpp>
 
 #include "cluster_control.hpp"

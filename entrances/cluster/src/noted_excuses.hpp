@@ -2,7 +2,7 @@
 
 #include <string_view>
 
-#include <partita/schedules/excuses.hpp>
+#include <partita/schedules/excuse_log.hpp>
 #include <partita/trials/live_trial.hpp>
 
 #include "cluster_file.hpp"

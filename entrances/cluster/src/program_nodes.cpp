@@ -1,4 +1,5 @@
 #include <partita/applications/program_nodes.hpp>
+#include <partita/schedules/excuses.hpp>
 
 #include <partita/processes/cut_write.hpp>
 #include <partita/processes/dates.hpp>

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include <partita/faults/gaps.hpp>
+#include <partita/faults/kind.hpp>
 
 namespace partita {
 namespace {

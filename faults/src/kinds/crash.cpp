@@ -2,6 +2,7 @@
 #include <iterator>
 
 #include <partita/faults/fault_row.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/faults/nemesis.hpp>
 #include <partita/faults/placement.hpp>
 #include <partita/schedules/codec.hpp>

@@ -1,5 +1,6 @@
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/gaps.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/faults/nemesis.hpp>
 #include <partita/faults/placement.hpp>
 #include <partita/text/duration.hpp>

@@ -1,3 +1,5 @@
+#include <partita/faults/kind.hpp>
+
 #include "children.hpp"
 
 namespace partita {

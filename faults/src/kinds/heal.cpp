@@ -3,6 +3,7 @@
 
 #include <partita/faults/fault.hpp>
 #include <partita/faults/gaps.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/faults/nemesis.hpp>
 
 namespace partita {

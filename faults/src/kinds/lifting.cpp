@@ -1,4 +1,5 @@
 #include <partita/faults/fault_row.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/faults/nemesis.hpp>
 
 namespace partita {

@@ -1,4 +1,5 @@
 #include <partita/faults/gaps.hpp>
+#include <partita/faults/kind.hpp>
 
 #include "waits.hpp"
 

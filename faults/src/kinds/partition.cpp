@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include <partita/faults/gaps.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/faults/nemesis.hpp>
 #include <partita/faults/placement.hpp>
 

@@ -1,3 +1,5 @@
+#include <partita/faults/kind.hpp>
+
 #include "programs.hpp"
 
 namespace partita {

@@ -1,3 +1,4 @@
+#include <partita/faults/kind.hpp>
 #include <partita/runtime/reset_port.hpp>
 #include <partita/text/number.hpp>
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include <partita/faults/gaps.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/faults/nemesis.hpp>
 #include <partita/faults/placement.hpp>
 #include <partita/text/number.hpp>

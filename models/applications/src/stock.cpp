@@ -1,4 +1,5 @@
 #include <partita/applications/stock.hpp>
+#include <partita/faults/kind.hpp>
 
 #include <stdexcept>
 

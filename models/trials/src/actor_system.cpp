@@ -1,5 +1,6 @@
 // The parts of the seam for applications that consist of actors.
 
+#include <partita/faults/kind.hpp>
 #include <partita/trials/system_kind.hpp>
 
 #include "trial_attachment.hpp"

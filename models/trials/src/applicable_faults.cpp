@@ -1,5 +1,6 @@
 // The kinds of fault that apply to an application.
 
+#include <partita/faults/kind.hpp>
 #include <partita/trials/programs.hpp>
 
 #include <vector>

@@ -5,6 +5,7 @@
 #include <set>
 #include <vector>
 
+#include <partita/faults/kind.hpp>
 #include <partita/faults/nemesis.hpp>
 #include <partita/sim/world.hpp>
 #include <partita/trials/supervision.hpp>

@@ -1,3 +1,4 @@
+#include <partita/faults/kind.hpp>
 #include <partita/trials/kind_list.hpp>
 
 #include <algorithm>

@@ -1,5 +1,6 @@
 #include "prepared_schedule.hpp"
 
+#include <partita/faults/kind.hpp>
 #include <partita/runtime/overlay_change.hpp>
 #include <partita/trials/chosen_overlay.hpp>
 #include <partita/trials/file_patterns.hpp>

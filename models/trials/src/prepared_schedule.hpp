@@ -7,7 +7,7 @@
 #include <partita/faults/nemesis.hpp>
 #include <partita/runtime/channel_options.hpp>
 #include <partita/runtime/overlay.hpp>
-#include <partita/schedules/excuses.hpp>
+#include <partita/schedules/excuse_log.hpp>
 #include <partita/sim/latency.hpp>
 #include <partita/sim/link_model.hpp>
 #include <partita/trials/application.hpp>

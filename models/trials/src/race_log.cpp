@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <partita/faults/kind.hpp>
 #include <partita/sim/event_groups.hpp>
 
 namespace partita::detail {

@@ -1,3 +1,4 @@
+#include <partita/faults/kind.hpp>
 #include <partita/trials/run.hpp>
 
 #include <algorithm>

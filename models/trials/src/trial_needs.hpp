@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <span>
 
+#include <partita/faults/kind.hpp>
 #include <partita/runtime/trial_sharing.hpp>
 
 #include "trial_run.hpp"

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <partita/applications/program_nodes.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/partita.hpp>
 #include <partita/runtime/thread_site_port.hpp>
 #include <partita/schedules/runner.hpp>

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include <partita/faults/kind.hpp>
 #include <partita/faults/weaken.hpp>
 
 #include "programs/fault_placer.hpp"

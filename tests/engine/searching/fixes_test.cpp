@@ -2,6 +2,7 @@
 
 #include <engine/replaying/fixes.hpp>
 #include <engine/replaying/stored_inputs.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/trials/violation_kinds.hpp>
 
 #include "recorded_reports.hpp"

@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include <engine/searching/acting_faults.hpp>
+#include <partita/faults/kind.hpp>
 
 namespace partita::engine::lack_of_faults_test {
 

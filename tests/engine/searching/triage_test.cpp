@@ -2,6 +2,7 @@
 
 #include <engine/searching/reducing.hpp>
 #include <engine/searching/triage.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/trials/delays.hpp>
 #include <partita/trials/reducer.hpp>
 #include <partita/trials/run.hpp>

@@ -3,6 +3,8 @@
 
 #include <candidates.hpp>
 
+#include <partita/faults/kind.hpp>
+
 #include "greeting_application.hpp"
 
 namespace candidates_test {

@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <partita/faults/kind.hpp>
 #include <partita/trials/neighbourhood.hpp>
 #include <work_budget.hpp>
 

@@ -2,6 +2,7 @@
 
 #include <partita/applications/processes.hpp>
 #include <partita/applications/program_nodes.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/partita.hpp>
 #include <partita/text/assert.hpp>
 #include <partita/trials/programs.hpp>

@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include <partita/faults/gaps.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/partita.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/schedules/search.hpp>

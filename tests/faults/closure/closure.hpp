@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include <partita/faults/kind.hpp>
 #include <partita/schedules/search.hpp>
 #include <partita/sim/workspace.hpp>
 #include <partita/trials/programs.hpp>

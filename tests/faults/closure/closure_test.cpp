@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <iostream>
 
+#include <partita/faults/kind.hpp>
 #include <partita/text/number.hpp>
 
 #include "closure.hpp"

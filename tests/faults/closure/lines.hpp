@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <partita/faults/gaps.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>

@@ -1,4 +1,5 @@
 #include <partita/applications/atomic_commit.hpp>
+#include <partita/faults/kind.hpp>
 
 #include <algorithm>
 #include <set>

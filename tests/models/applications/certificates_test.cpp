@@ -5,6 +5,7 @@
 
 #include <partita/applications/stock.hpp>
 #include <partita/applications/zoo.hpp>
+#include <partita/faults/kind.hpp>
 
 #include "brute_force.hpp"
 

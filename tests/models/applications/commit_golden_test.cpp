@@ -3,6 +3,7 @@
 #include <string>
 
 #include <partita/applications/commit.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/trials/explore.hpp>
 #include <partita/trials/run.hpp>

@@ -1,4 +1,5 @@
 #include <partita/applications/kv.hpp>
+#include <partita/faults/kind.hpp>
 
 #include <algorithm>
 #include <filesystem>

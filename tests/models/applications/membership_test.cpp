@@ -2,6 +2,7 @@
 // messages, and nodes that leave and join.
 
 #include <partita/applications/membership.hpp>
+#include <partita/faults/kind.hpp>
 
 #include <gtest/gtest.h>
 

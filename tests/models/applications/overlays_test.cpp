@@ -1,6 +1,7 @@
 // Each stock application under each overlay. An overlay changes connections, not guarantees.
 
 #include <partita/applications/zoo.hpp>
+#include <partita/faults/kind.hpp>
 
 #include <gtest/gtest.h>
 

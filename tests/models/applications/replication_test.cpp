@@ -1,4 +1,5 @@
 #include <partita/applications/replication.hpp>
+#include <partita/faults/kind.hpp>
 
 #include <set>
 

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <string>
 
+#include <partita/faults/kind.hpp>
 #include <partita/partita.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/trials/explore.hpp>

@@ -3,6 +3,7 @@
 #include <chrono>
 
 #include <partita/applications/kv.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/trials/application.hpp>

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include <between_events.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/schedules/search.hpp>
 #include <partita/trials/explore.hpp>

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <partita/faults/kind.hpp>
 #include <partita/partita.hpp>
 #include <partita/runtime/interposition.hpp>
 #include <partita/runtime/node_events.hpp>

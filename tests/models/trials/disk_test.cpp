@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <partita/faults/kind.hpp>
 #include <partita/runtime/file_port.hpp>
 #include <partita/schedules/search.hpp>
 #include <partita/schedules/shrink.hpp>

@@ -6,6 +6,7 @@
 #include <brute_force.hpp>
 #include <partita/applications/commit.hpp>
 #include <partita/applications/replication.hpp>
+#include <partita/faults/kind.hpp>
 #include <relay_application.hpp>
 
 namespace exhaustive_test {

@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include <partita/faults/kind.hpp>
 #include <partita/schedules/shrink.hpp>
 #include <partita/trials/explore.hpp>
 

@@ -8,6 +8,7 @@
 
 #include <partita/applications/commit.hpp>
 #include <partita/applications/stock.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/schedules/search.hpp>
 #include <partita/trials/run.hpp>

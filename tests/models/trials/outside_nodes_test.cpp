@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <partita/faults/kind.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/schedules/search.hpp>

@@ -4,6 +4,7 @@
 
 #include <list>
 
+#include <partita/faults/kind.hpp>
 #include <partita/partita.hpp>
 #include <partita/runtime/machine_port.hpp>
 #include <partita/schedules/search.hpp>

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include <partita/faults/kind.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/schedules/search.hpp>
 #include <published_programs.hpp>

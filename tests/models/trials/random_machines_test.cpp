@@ -9,6 +9,7 @@
 #include <vector>
 
 #include <brute_force_moments.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/text/duration.hpp>
 #include <random_machine.hpp>
 

@@ -7,6 +7,7 @@
 #include <tuple>
 #include <vector>
 
+#include <partita/faults/kind.hpp>
 #include <partita/partita.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/schedules/search.hpp>

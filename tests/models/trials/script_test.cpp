@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <partita/applications/commit.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/runtime/coverage.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/schedules/codec.hpp>

@@ -3,6 +3,7 @@
 #include <set>
 #include <string>
 
+#include <partita/faults/kind.hpp>
 #include <partita/partita.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/schedules/search.hpp>

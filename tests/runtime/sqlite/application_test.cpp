@@ -1,4 +1,5 @@
 #include <partita/applications/sqlite.hpp>
+#include <partita/faults/kind.hpp>
 
 #include <map>
 #include <string>

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include <partita/corpus/counterexample.hpp>
-#include <partita/schedules/excuses.hpp>
+#include <partita/schedules/excuse_log.hpp>
 #include <partita/schedules/search_memory.hpp>
 
 /// Campaign results, as values and as files. A campaign is a list of searches, split into units of

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include <partita/faults/kind.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/hash.hpp>
 

@@ -2,6 +2,8 @@
 
 #include <array>
 
+#include <partita/schedules/excuses.hpp>
+
 namespace partita::detail {
 namespace {
 

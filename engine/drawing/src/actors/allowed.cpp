@@ -2,6 +2,7 @@
 #include <array>
 #include <set>
 
+#include <partita/faults/kind.hpp>
 #include <partita/text/list.hpp>
 
 #include "generate.hpp"

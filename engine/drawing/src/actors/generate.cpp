@@ -5,6 +5,7 @@
 #include <iterator>
 #include <set>
 
+#include <partita/faults/kind.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/programs.hpp>

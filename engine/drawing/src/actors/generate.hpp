@@ -10,6 +10,7 @@
 
 #include <engine/editing/schedule_parts.hpp>
 #include <partita/faults/fault_row.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/runtime/random_source.hpp>
 #include <partita/schedules/trial.hpp>
 #include <partita/text/digest_table.hpp>

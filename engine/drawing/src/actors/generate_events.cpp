@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include <partita/faults/kind.hpp>
 #include <partita/runtime/channel_options.hpp>
 #include <partita/text/list.hpp>
 

@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include <partita/faults/fault.hpp>
+#include <partita/faults/kind.hpp>
 
 #include "generate.hpp"
 

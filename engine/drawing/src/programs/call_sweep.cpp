@@ -5,6 +5,7 @@
 #include <iterator>
 #include <string_view>
 
+#include <partita/faults/kind.hpp>
 #include <partita/text/list.hpp>
 #include <partita/trials/supervision.hpp>
 

@@ -7,6 +7,7 @@
 
 #include <engine/editing/timed_steps.hpp>
 #include <partita/faults/fault.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <engine/editing/timed_steps.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/trials/supervision.hpp>
 
 #include "actors/generate.hpp"

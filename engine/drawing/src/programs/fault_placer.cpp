@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include <partita/faults/kind.hpp>
 #include <partita/text/assert.hpp>
 
 namespace partita::detail {

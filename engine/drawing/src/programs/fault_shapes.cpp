@@ -7,6 +7,7 @@
 #include <utility>
 
 #include <engine/editing/timed_steps.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/text/assert.hpp>
 #include <partita/text/duration.hpp>
 

@@ -8,6 +8,7 @@
 
 #include <engine/editing/timed_steps.hpp>
 #include <partita/faults/active_faults.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
 #include <partita/trials/host_names.hpp>

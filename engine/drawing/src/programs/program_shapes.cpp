@@ -6,6 +6,8 @@
 #include <iterator>
 #include <utility>
 
+#include <partita/faults/kind.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/trials/programs.hpp>
 #include <partita/trials/supervision.hpp>
 #include <partita/trials/violation_kinds.hpp>

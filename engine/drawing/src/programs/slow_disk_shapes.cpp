@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include <partita/faults/kind.hpp>
 #include <partita/text/duration.hpp>
 
 #include "actors/generate.hpp"

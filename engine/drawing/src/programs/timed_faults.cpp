@@ -5,6 +5,7 @@
 
 #include <engine/editing/timed_steps.hpp>
 #include <partita/faults/fault.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/text/assert.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/trials/cluster_offer.hpp>

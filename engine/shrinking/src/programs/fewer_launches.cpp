@@ -12,6 +12,7 @@
 #include <engine/editing/schedule_parts.hpp>
 #include <engine/editing/timed_steps.hpp>
 #include <partita/faults/fault_row.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/faults/placement.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/list.hpp>

@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include <partita/schedules/excuses.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>

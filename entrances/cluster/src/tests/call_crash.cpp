@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include <partita/processes/call_log.hpp>
+#include <partita/schedules/excuses.hpp>
 
 #include "job_reports.hpp"
 #include "test_lines.hpp"

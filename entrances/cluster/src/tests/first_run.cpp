@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include <partita/runtime/node.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>

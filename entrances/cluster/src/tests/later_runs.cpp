@@ -10,6 +10,7 @@
 #include <set>
 
 #include <partita/runtime/machine_port.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/text/hash.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>

@@ -5,6 +5,7 @@
 
 #include <partita/processes/command_shell.hpp>
 #include <partita/runtime/node.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/text/json.hpp>
 #include <partita/text/quote.hpp>
 

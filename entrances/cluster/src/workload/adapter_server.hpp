@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include <partita/schedules/excuses.hpp>
+#include <partita/schedules/excuse_log.hpp>
 
 #include "cluster_workload.hpp"
 #include "stray_lines.hpp"

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include <partita/checkers/history_codec.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/printed_history.hpp>

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <partita/schedules/excuses.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/number.hpp>
 

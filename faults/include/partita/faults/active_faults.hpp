@@ -48,7 +48,7 @@ class active_faults {
 
 /// The bit of a kind in a set of kinds.
 [[nodiscard]] constexpr std::uint64_t kind_bit(fault_kind kind) {
-    static_assert(fault_kinds <= 64);
+    static_assert(fault_kinds_max <= 64);
     return std::uint64_t{1} << static_cast<unsigned>(kind);
 }
 

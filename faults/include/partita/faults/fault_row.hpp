@@ -307,9 +307,6 @@ struct fault_row {
     program_role in_programs = detail::unstated;
 };
 
-#define PARTITA_DECLARE_ROW(name) extern const fault_row name##_row;
-PARTITA_FAULTS(PARTITA_DECLARE_ROW)
-#undef PARTITA_DECLARE_ROW
 [[nodiscard]] const fault_row& row_of(fault_kind);
 /// Whether `kind` is `other`, or its row includes that.
 [[nodiscard]] bool includes_kind(fault_kind kind, fault_kind other);
@@ -346,10 +343,15 @@ template <fault_kind kind>
                                      : offered_by_size<kind>(offer);
 }
 
+namespace detail {
+/// fault_kind::custom, for a header that does not have the list.
+inline constexpr fault_kind custom_kind{9};
+}  // namespace detail
+
 /// A parsed fault step.
 struct read_fault {
     std::string name;  ///< the step's name, without a leading `end`
-    fault_kind kind = fault_kind::custom;
+    fault_kind kind = detail::custom_kind;
     const window_form* form = nullptr;
     fault_arguments arguments;
     bool ends = false;
@@ -374,7 +376,7 @@ struct read_fault {
 
 /// A deviation's action with its parsed argument.
 struct site_action {
-    fault_kind kind = fault_kind::omission;
+    fault_kind kind{};
     const site_form* form = nullptr;
     fault_arguments arguments;
 };

@@ -2,10 +2,8 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <string_view>
-#include <vector>
 
-#include <partita/text/result.hpp>
+#include <partita/faults/kind_type.hpp>
 
 /// The table of faults. A new kind is a row here, and a file faults/src/kinds/NAME.cpp that
 /// defines `const fault_row NAME_row` (fault_row.hpp); the text form, plans, searches,
@@ -58,13 +56,11 @@ enum class fault_kind : std::uint8_t {
 #define PARTITA_ONE_MORE(name) +1  // NOLINT(bugprone-macro-parentheses): a term of a sum
 inline constexpr std::size_t fault_kinds = 0 PARTITA_FAULTS(PARTITA_ONE_MORE);
 #undef PARTITA_ONE_MORE
+static_assert(fault_kinds <= fault_kinds_max);
 
-[[nodiscard]] std::string_view to_text(fault_kind);
-[[nodiscard]] result<fault_kind> parse_fault_kind(std::string_view);
-/// In the order of the table.
-[[nodiscard]] const std::vector<fault_kind>& all_fault_kinds();
-/// The kinds that a search draws by default: those that occur on any network and machine. The
-/// faults of programs are not among them; see trials/programs.hpp.
-[[nodiscard]] const std::vector<fault_kind>& usual_fault_kinds();
+struct fault_row;
+#define PARTITA_DECLARE_ROW(name) extern const fault_row name##_row;
+PARTITA_FAULTS(PARTITA_DECLARE_ROW)
+#undef PARTITA_DECLARE_ROW
 
 }  // namespace partita

@@ -58,10 +58,7 @@ class message_waits {
         : environment_(environment), actions_(actions) {}
     void ask(chooser& choices) { chooser_ = &choices; }
     /// Offers the waits that this plan allows. It must outlive this.
-    void offer(const fault_plan& plan) {
-        plan_ = &plan;
-        delays_allowed_ = plan.reverses(fault_kind::delay) || plan.allows(fault_kind::local_order);
-    }
+    void offer(const fault_plan&);
 
     [[nodiscard]] bool empty() const { return waiting_.empty(); }
     /// When take_next() last returned a message.

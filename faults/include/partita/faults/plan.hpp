@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include <partita/faults/kind.hpp>
+#include <partita/faults/kind_type.hpp>
 #include <partita/runtime/ids.hpp>
 
 namespace partita {
@@ -18,10 +18,10 @@ struct fault_plan {
     static constexpr std::uint32_t unbounded = UINT32_MAX;
 
     /// The maximum number of faults of each kind per schedule; 0 disables the kind.
-    std::array<std::uint32_t, fault_kinds> most{};
+    std::array<std::uint32_t, fault_kinds_max> most{};
     /// Fault durations or message delays, by kind. An exhaustive search tries each; a random search
     /// uses the first for fault steps. Empty selects the defaults.
-    std::array<std::vector<duration>, fault_kinds> sizes{};
+    std::array<std::vector<duration>, fault_kinds_max> sizes{};
     /// f: the maximum number of nodes that crash, pause or are partitioned. An exhaustive search
     /// counts distinct nodes per schedule; a random search counts simultaneously faulty nodes.
     std::uint32_t tolerance = 1;
@@ -95,7 +95,7 @@ class fault_budget {
 
    private:
     const fault_plan* plan_;
-    std::array<std::uint32_t, fault_kinds> used_{};
+    std::array<std::uint32_t, fault_kinds_max> used_{};
     std::vector<node_id> faulty_;
 };
 

@@ -5,7 +5,7 @@
 #include <optional>
 #include <set>
 
-#include <partita/faults/kind.hpp>
+#include <partita/faults/kind_type.hpp>
 #include <partita/runtime/call_port.hpp>
 #include <partita/runtime/child_port.hpp>
 #include <partita/runtime/container_port.hpp>
@@ -73,7 +73,7 @@ class program_faults {
     [[nodiscard]] std::uint32_t starts() const { return starts_; }
 
     // Older names.
-    void count_stall() { count(fault_kind::stall); }
+    void count_stall();
     [[nodiscard]] program_fault_counts counts() const;
 
    private:
@@ -81,7 +81,7 @@ class program_faults {
     std::set<node_id> ended_;
     std::set<node_id> frozen_;
     std::set<node_id> partly_frozen_;
-    std::array<std::uint32_t, fault_kinds> counts_{};
+    std::array<std::uint32_t, fault_kinds_max> counts_{};
     std::uint32_t starts_ = 0;
 };
 

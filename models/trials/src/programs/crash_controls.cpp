@@ -9,6 +9,7 @@
 #include <utility>
 
 #include <partita/faults/fault_row.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/trials/file_patterns.hpp>
 
 namespace partita::detail {

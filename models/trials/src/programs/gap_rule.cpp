@@ -1,3 +1,4 @@
+#include <partita/schedules/excuses.hpp>
 #include <partita/trials/gap_rule.hpp>
 
 #include <algorithm>

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include <partita/faults/kind.hpp>
 #include <partita/text/assert.hpp>
 #include <partita/trials/place_listing.hpp>
 #include <partita/trials/violation_kinds.hpp>

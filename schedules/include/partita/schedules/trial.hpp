@@ -12,7 +12,7 @@
 #include <vector>
 
 #include <partita/schedules/chooser.hpp>
-#include <partita/schedules/excuses.hpp>
+#include <partita/schedules/excuse_log.hpp>
 #include <partita/schedules/label_list.hpp>
 #include <partita/schedules/schedule.hpp>
 #include <partita/text/program_failure.hpp>

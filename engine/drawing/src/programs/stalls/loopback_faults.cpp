@@ -4,6 +4,7 @@
 #include <array>
 
 #include <partita/faults/fault_row.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/text/duration.hpp>
 
 namespace partita::detail {

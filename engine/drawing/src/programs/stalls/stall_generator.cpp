@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <partita/faults/fault_row.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/faults/thread_site.hpp>
 #include <partita/text/assert.hpp>
 #include <partita/trials/supervision.hpp>

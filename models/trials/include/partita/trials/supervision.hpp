@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include <partita/runtime/trial_resources.hpp>
-#include <partita/schedules/excuses.hpp>
+#include <partita/schedules/excuse_log.hpp>
 #include <partita/schedules/trial.hpp>
 #include <partita/trials/application.hpp>
 
