@@ -16,9 +16,6 @@ string(REPLACE "-g " "-g1 " CMAKE_CXX_FLAGS_DEBUG "${CMAKE_CXX_FLAGS_DEBUG}")
 
 set(CMAKE_CXX_CLANG_TIDY "")  # GoogleTest's macros drown the findings
 
-# Paths of the test files and the program, independent of the working directory.
-configure_file(test_paths.hpp.in ${CMAKE_CURRENT_BINARY_DIR}/generated/test_paths.hpp @ONLY)
-
 add_subdirectory(support)
 
 set(commands cli cluster nodes options workers recordings)

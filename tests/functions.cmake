@@ -24,8 +24,8 @@ function(partita_add_unit_tests folder)
     set(target partita_${name}_tests)
     add_executable(${target} ${sources})
     list(TRANSFORM arg_LINK PREPEND partita::)
-    target_link_libraries(
-        ${target} PRIVATE ${arg_LINK} GTest::gmock GTest::gtest_main rapidcheck_gtest)
+    target_link_libraries(${target} PRIVATE ${arg_LINK} partita_test_paths GTest::gmock
+                                            GTest::gtest_main rapidcheck_gtest)
     if(arg_RUNS_PROGRAM)
         add_dependencies(${target} partita_program)
     endif()
@@ -33,7 +33,6 @@ function(partita_add_unit_tests folder)
     list(TRANSFORM arg_INCLUDE PREPEND ${PROJECT_SOURCE_DIR}/)
     target_include_directories(
         ${target} PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} support ${arg_INCLUDE})
-    target_include_directories(${target} PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
     partita_set_build_options(${target})
     partita_precompile(
         ${target} tests

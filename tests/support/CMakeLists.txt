@@ -1,4 +1,8 @@
-# The programs that tests run.
+# The programs that tests run, and their paths.
+configure_file(test_paths.cpp.in test_paths.cpp @ONLY)
+add_library(partita_test_paths STATIC ${CMAKE_CURRENT_BINARY_DIR}/test_paths.cpp)
+target_include_directories(partita_test_paths PRIVATE .)
+target_compile_features(partita_test_paths PRIVATE cxx_std_20)
 
 # partita_add_plain_program(SOURCE OPTION...)
 #
@@ -6,9 +10,17 @@
 function(partita_add_plain_program source)
     cmake_path(ABSOLUTE_PATH source NORMALIZE)
     cmake_path(GET source STEM name)
+    set(options ${ARGN})
+    list(FILTER options EXCLUDE REGEX ^-static)
+    # Debug information has the path of the checkout, so other checkouts cannot use the object.
+    if(NOT -g IN_LIST options)
+        set(launcher ${CMAKE_CXX_COMPILER_LAUNCHER})
+    endif()
     add_custom_command(
         OUTPUT ${name} DEPENDS ${source} DEPFILE ${name}.d VERBATIM
-        COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 ${ARGN} -MD -MF ${name}.d ${source} -o ${name})
+        COMMAND ${launcher} ${CMAKE_CXX_COMPILER} -std=c++20 ${options} -MD -MF ${name}.d
+                -MT ${name} -c ${source} -o ${name}.o
+        COMMAND ${CMAKE_CXX_COMPILER} ${ARGN} ${name}.o -o ${name})
     add_custom_target(partita_plain_${name} ALL DEPENDS ${name})
 endfunction()
 
