@@ -1,6 +1,9 @@
 # Functions that the scripts in this folder source.
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+# What the tools keep for all checkouts, next to the cache of ccache. It can be deleted at any time.
+# shellcheck disable=SC2034 # for the scripts that source this
+tools_cache=${XDG_CACHE_HOME:-${HOME:-$root/build}/.cache}/partita-tools
 
 say() {
     printf '== %s\n' "$*" >&2
@@ -116,6 +119,16 @@ quietly() {
 # unit_folders: the folders of tests/ that are GoogleTest programs.
 unit_folders() {
     sed -nE 's/^partita_add_unit_tests\(([^ ]+) .*/\1/p' "$root/tests/CMakeLists.txt"
+}
+
+# digest: a short hash of the standard input.
+digest() {
+    sha256sum | cut -c -24
+}
+
+# receipt_of COMMIT: the line for tools/linted.txt. CI prints it when that commit has passed.
+receipt_of() {
+    echo "$1 $(digest <<<"$1 has passed CI")"
 }
 
 # build_races FILE: builds the program whose traces tools/digests compares.

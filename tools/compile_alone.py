@@ -1,19 +1,18 @@
 #!/usr/bin/env python3
 """Finds sources that compile only in a unity build, where they see their neighbours.
 
-    tools/compile_alone.py BASE BUILD    those that the changes since commit BASE can have broken
-    tools/compile_alone.py --all BUILD   all of them
+    tools/compile_alone.py BASE BUILD PASSES    those that the changes since BASE can have broken
+    tools/compile_alone.py --all BUILD PASSES   all of them
 
 BUILD has a compile_commands.json with one entry per source. tools/lint calls this in the root of
-the checkout. Exit code 1 means that a source does not compile.
+the checkout. Exit code 1 means that a source does not compile. The directory PASSES remembers
+those that do.
 
 All sources take half an hour of processor, and a third of them include the usual headers. So a
 changed header selects only the sources that have lost something through it: a header that it has
 stopped including, a name that it has stopped mentioning, or a type that it has stopped defining.
 """
 
-import functools
-import hashlib
 import os
 import re
 import subprocess
@@ -22,8 +21,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import tidy
+from sources import INCLUDE, PATTERNS, Tree, git, read_checkout, stamp_of
 
-INCLUDE = re.compile(r'^\s*#\s*include\s*[<"](?:\.\./)*([^>"]+)[>"]', re.MULTILINE)
 NOT_CODE = re.compile(r'(?:#include|//)[^\n]*|/\*.*?\*/|"(?:\\.|[^"\\\n])*"', re.DOTALL)
 DEFINED_TYPE = re.compile(r"\b(?:struct|class|union|enum)\s+(?:\[\[\w+\]\]\s+)?(\w+)[^;(){]*\{")
 
@@ -37,53 +36,38 @@ def types_in(text: str) -> set[str]:
     return set(DEFINED_TYPE.findall(NOT_CODE.sub(" ", text)))
 
 
-class Tree:
-    """The C++ files of the checkout, and what they include."""
-
-    def __init__(self) -> None:
-        listed = tidy.git("ls-files", "--cached", "--others", "--exclude-standard", *tidy.PATTERNS)
-        self.texts = {it: Path(it).read_text(errors="replace")
-                      for it in listed.splitlines() if Path(it).exists()}
-        self.included = {name: [self.resolve(name, it) for it in INCLUDE.findall(text)]
-                         for name, text in self.texts.items()}
-
-    @functools.cache
-    def files_ending_in(self, spelling: str) -> list[str]:
-        return [it for it in self.texts if f"/{it}".endswith(f"/{spelling}")]
-
-    def resolve(self, includer: str, spelling: str) -> str:
-        """The nearest file with that name. A header from outside the checkout keeps its name."""
-        return max(self.files_ending_in(spelling), default=spelling,
-                   key=lambda it: (len(os.path.commonpath([it, includer])), -len(it)))
-
-    @functools.cache
-    def closure(self, name: str) -> frozenset[str]:
-        """The file, and all that it includes."""
-        reached, pending = {name}, [name]
-        while pending:
-            further = set(self.included.get(pending.pop(), [])) - reached
-            reached |= further
-            pending += further
-        return frozenset(reached)
-
-
 def changes_since(base: str) -> dict[str, str]:
     """The former text of each file that differs; empty for a new one."""
     former = dict.fromkeys(
-        tidy.git("ls-files", "--others", "--exclude-standard", *tidy.PATTERNS).splitlines(), "")
-    for line in tidy.git("diff", "-M", "--name-status", base, "--", *tidy.PATTERNS).splitlines():
+        git("ls-files", "--others", "--exclude-standard", *PATTERNS).splitlines(), "")
+    for line in git("diff", "-M", "--name-status", base, "--", *PATTERNS).splitlines():
         status, *names = line.split("\t")
         if status != "D":
-            former[names[-1]] = "" if status == "A" else tidy.git("show", f"{base}:{names[0]}")
+            former[names[-1]] = "" if status == "A" else git("show", f"{base}:{names[0]}")
     return former
 
 
+def includes_only_in(text: str, other: str) -> set[str]:
+    """A header that has moved to another folder is the same header."""
+    names = {Path(it).name for it in INCLUDE.findall(other)}
+    return {it for it in INCLUDE.findall(text) if Path(it).name not in names}
+
+
+def has_same_code(text: str, other: str) -> bool:
+    return INCLUDE.sub("", text).split() == INCLUDE.sub("", other).split()
+
+
 def files_at_risk(tree: Tree, former: dict[str, str]) -> set[str]:
-    selected = set(former)
-    for header in (it for it in former if it.endswith(".hpp")):
+    changed = {name for name, text in former.items()
+               if not text or includes_only_in(text, tree.texts[name])
+               or not has_same_code(text, tree.texts[name])}
+    selected = set(changed)
+    for header in (it for it in changed if it.endswith(".hpp")):
         text = tree.texts[header]
-        dropped = {tree.resolve(header, it)
-                   for it in set(INCLUDE.findall(former[header])) - set(INCLUDE.findall(text))}
+        dropped = {tree.resolve(header, it) for it in includes_only_in(former[header], text)}
+        # What has moved to a header that it now includes is not lost.
+        for added in includes_only_in(text, former[header]):
+            text += tree.texts.get(tree.resolve(header, added), "")
         lost_names = names_in(former[header]) - names_in(text)
         lost_names |= types_in(former[header]) - types_in(text)
         for name in (it for it in tree.texts if header in tree.closure(it)):
@@ -94,22 +78,20 @@ def files_at_risk(tree: Tree, former: dict[str, str]) -> set[str]:
 
 
 def main() -> int:
-    if len(sys.argv) != 3:
-        print("tools/compile_alone.py: expected a commit or --all, and a build directory",
+    if len(sys.argv) != 4:
+        print("tools/compile_alone.py: expected a commit or --all, and two directories",
               file=sys.stderr)
         return 2
     build = Path(sys.argv[2]).resolve()
     commands = tidy.read_commands(build)
-    tree = Tree()
+    tree = read_checkout()
     is_all = sys.argv[1] == "--all"
     selected = set(tree.texts) if is_all else files_at_risk(tree, changes_since(sys.argv[1]))
     names = sorted(it for it in selected if not tidy.NOT_CHECKED.match(it))
-    (build / "alone").mkdir(exist_ok=True)
 
     def compiles(name: str) -> bool:
         flags = tidy.command_for(Path.cwd() / name, commands, build).flags
-        inputs = [flags, [(it, tree.texts.get(it)) for it in sorted(tree.closure(name))], name]
-        stamp = build / "alone" / hashlib.sha256(repr(inputs).encode()).hexdigest()
+        stamp = stamp_of(name, tree, ("alone", flags), Path(sys.argv[3]))
         if stamp.exists():
             return True
         result = subprocess.run(

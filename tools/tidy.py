@@ -1,14 +1,14 @@
 #!/usr/bin/env python3
 """Runs clang-tidy on the C++ code that differs from a commit. tools/lint calls it.
 
-    tools/tidy.py BASE BUILD
+    tools/tidy.py BASE BUILD PASSES
 
 BUILD has a compile_commands.json with one entry per source, and with the header checks. Run it in
 the root of the checkout. Exit code 1 means that there are findings. Files that have passed are
-remembered in BUILD/passed, and are checked again only after they or the settings have changed.
+remembered in the directory PASSES, and are checked again only after they, their headers or the
+settings have changed.
 """
 
-import hashlib
 import itertools
 import json
 import os
@@ -21,6 +21,8 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
+from sources import PATTERNS, git, read_checkout, stamp_of
+
 # The files of this commit are older than the checks. Only their changed lines are checked, and
 # without the static analyzer, which would spend its time on their other functions.
 OLDER_FILES = "086d31c"
@@ -28,10 +30,8 @@ OLDER_FILES = "086d31c"
 # Several files are compiled in one batch, which takes less than half the time.
 BATCH_FILES_MAX = 16
 
-PATTERNS = ("*.cpp", "*.hpp")
-
 # The lines that change only because a file has moved to another library.
-MOVED_LINES = r"^(#include <|(\}  // )?namespace partita)"
+MOVED_LINES = r"^(#include |$|(\}  // )?namespace partita)"
 # Sources that must not compile, and those that need the libraries of other simulators.
 NOT_CHECKED = re.compile(r"tests/runtime/mistakes/|bench/peers/|bench/\w+_peer_\w+\.cpp")
 
@@ -57,11 +57,6 @@ class Command:
 
     flags: tuple[str, ...]
     target: str
-
-
-def git(*arguments: str) -> str:
-    command = ["git", "-c", "core.quotePath=false", *arguments]
-    return subprocess.run(command, check=True, stdout=subprocess.PIPE, errors="replace").stdout
 
 
 def read_commands(build: Path) -> dict[Path, Command]:
@@ -94,15 +89,15 @@ def changed_lines(base: str) -> dict[str, list[tuple[int, int]]]:
     """The first and last line of each change, by file. Moving a file changes no line."""
     changes: dict[str, list[tuple[int, int]]] = {}
     name = ""
-    options = ("-M", "-U0", "--no-prefix", "--ignore-blank-lines",
-               f"--ignore-matching-lines={MOVED_LINES}")
-    for line in git("diff", *options, base, "--", *PATTERNS).split("\n"):
+    pending: list[tuple[int, int]] = []  # the current change, until one of its lines has code
+    for line in git("diff", "-M", "-U0", "--no-prefix", base, "--", *PATTERNS).split("\n"):
         if line.startswith("+++ "):
             name = line.removeprefix("+++ ").rstrip("\t")
-        hunk = re.match(r"@@ \S+ \+(\d+),?(\d*) @@", line)
-        if hunk and hunk[2] != "0":
+        elif hunk := re.match(r"@@ \S+ \+(\d+),?(\d*) @@", line):
             first = int(hunk[1])
-            changes.setdefault(name, []).append((first, first + int(hunk[2] or 1) - 1))
+            pending = [(first, first + int(hunk[2] or 1) - 1)]
+        elif pending and line.startswith("+") and not re.match(MOVED_LINES, line[1:]):
+            changes.setdefault(name, []).append(pending.pop())
     return changes
 
 
@@ -120,13 +115,10 @@ def changed_files(base: str, build: Path) -> list[File]:
     return files
 
 
-def stamp_of(file: File, build: Path) -> Path:
-    """The file whose existence means that this version has passed."""
-    settings = [each / ".clang-tidy" for each in file.path.parents]
-    digest = hashlib.sha256(repr((file.path, file.flags, file.lines)).encode())
-    for path in (file.path, Path(__file__), *filter(Path.exists, settings)):
-        digest.update(path.read_bytes())
-    return build / "passed" / digest.hexdigest()
+def settings_of(file: File) -> object:
+    """What decides about its findings, apart from the code."""
+    paths = [Path(__file__), *(each / ".clang-tidy" for each in file.path.parents)]
+    return file.flags, file.lines, [it.read_text() for it in paths if it.exists()]
 
 
 def in_batches(files: list[File]) -> list[list[File]]:
@@ -180,15 +172,16 @@ def check(batch: list[File], headers: list[File], scratch: Path) -> bool:
 
 
 def main() -> int:
-    if len(sys.argv) != 3:
-        print("tools/tidy.py: expected a commit and a build directory", file=sys.stderr)
+    if len(sys.argv) != 4:
+        print("tools/tidy.py: expected a commit and two directories", file=sys.stderr)
         return 2
     build = Path(sys.argv[2]).resolve()
     changed = changed_files(sys.argv[1], build)
-    stamps = {file.path: stamp_of(file, build) for file in changed}
+    tree = read_checkout()
+    stamps = {file.path: stamp_of(str(file.path.relative_to(Path.cwd())), tree, settings_of(file),
+                                  Path(sys.argv[3])) for file in changed}
     files = [file for file in changed if not stamps[file.path].exists()]
     headers = [file for file in changed if file.path.suffix == ".hpp"]
-    (build / "passed").mkdir(exist_ok=True)
 
     def check_and_remember(index: int, batch: list[File]) -> bool:
         has_passed = check(batch, headers, build / "batches" / str(index))

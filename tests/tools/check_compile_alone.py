@@ -13,7 +13,7 @@ from unittest import mock
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tools"))
 import compile_alone  # noqa: E402
-from tidy import git  # noqa: E402
+from sources import git  # noqa: E402
 
 ONCE = "#pragma once\n"
 FILES = {
@@ -48,7 +48,7 @@ class CompileAlone(unittest.TestCase):
         Path("build").mkdir(exist_ok=True)
         Path("build/compile_commands.json").write_text(json.dumps(
             [{"file": str(it), "command": f"c++ -o all.dir/a.o -c {it}"} for it in sources]))
-        with mock.patch.object(sys, "argv", ["compile_alone.py", "HEAD", "build"]), \
+        with mock.patch.object(sys, "argv", ["compile_alone.py", "HEAD", "build", "passes"]), \
                 contextlib.redirect_stdout(io.StringIO()) as output:
             code = compile_alone.main()
         lines = output.getvalue().splitlines()
@@ -82,8 +82,20 @@ class CompileAlone(unittest.TestCase):
                          (set(), "1 of 1 files compile alone"))
 
     def test_a_source_that_has_passed_is_checked_again_when_its_header_changes(self):
-        self.assertEqual(self.after({"b.cpp": FILES["b.cpp"] + "\n"})[0], set())
+        self.assertEqual(self.after({"b.cpp": FILES["b.cpp"] + "int b();\n"})[0], set())
         self.assertEqual(self.after({"high.hpp": ONCE + "int high();\n"})[0], {"b.cpp"})
+
+    def test_a_source_drops_an_include(self):
+        failed, _ = self.after({"b.cpp": FILES["b.cpp"] + "int b();\n",
+                                "c.cpp": FILES["c.cpp"] + '#include "shape.hpp"\n',
+                                "e.cpp": FILES["e.cpp"].partition("\n")[2]})
+        self.assertEqual(failed, {"e.cpp"})
+
+    def test_a_move_selects_nothing(self):
+        os.mkdir("moved")
+        git("mv", "shape.hpp", "moved")
+        self.assertEqual(self.after({"e.cpp": FILES["e.cpp"].replace('"shape', '"moved/shape')}),
+                         (set(), "0 of 0 files compile alone"))
 
 
 if __name__ == "__main__":

@@ -22,6 +22,7 @@ FINDING = "double half(int value) { return value / 2 * 1.0; }\n"
 @unittest.skipUnless(shutil.which("clang-tidy") and shutil.which("git"), "needs clang-tidy and git")
 class Tidy(unittest.TestCase):
     def setUp(self):
+        self.passes = self.enterContext(tempfile.TemporaryDirectory())
         os.chdir(self.enterContext(tempfile.TemporaryDirectory()))
         subprocess.run(["git", "init", "-q"], check=True)
         shutil.copy(ROOT / ".clang-tidy", ".")
@@ -41,12 +42,13 @@ class Tidy(unittest.TestCase):
             {"file": str(it), "command": f"c++ -std=c++20 -o all.dir/a.o -c {it}"}
             for it in Path.cwd().glob("*.cpp")]))
         with mock.patch.object(tidy, "OLDER_FILES", self.base), \
-                mock.patch.object(sys, "argv", ["tidy.py", self.base, "build"]), \
+                mock.patch.object(sys, "argv", ["tidy.py", self.base, "build", self.passes]), \
                 contextlib.redirect_stdout(io.StringIO()) as output:
             code = tidy.main()
         names = {Path(it.split(":")[0]).name for it in output.getvalue().splitlines()
                  if ": error: " in it}
         self.assertEqual(code, 1 if names else 0)
+        self.summary = output.getvalue().splitlines()[-1]
         return names
 
     def test_every_commit_since_the_base_is_checked(self):
@@ -66,6 +68,21 @@ class Tidy(unittest.TestCase):
                                  "template <class T> double half(T it) { return it / 2 * 1.0; }\n",
                      "user.cpp": '#include "half.hpp"\ndouble use() { return half(3); }\n'})
         self.assertEqual(self.findings(), {"half.hpp"})
+
+    def test_another_checkout_knows_what_has_passed(self):
+        self.commit({"new.cpp": CLEAN})
+        self.assertEqual(self.findings(), set())
+        os.chdir(shutil.copytree(".", self.enterContext(tempfile.TemporaryDirectory()) + "/other",
+                                 ignore=shutil.ignore_patterns("build")))
+        self.assertEqual(self.findings(), set())
+        self.assertEqual(self.summary, "clang-tidy has checked 0 files; 1 passed earlier")
+
+    def test_a_source_that_has_passed_is_checked_again_when_its_header_changes(self):
+        self.commit({"number.hpp": "#pragma once\nusing number = double;\n",
+                     "new.cpp": '#include "number.hpp"\n' + FINDING.replace("int", "number")})
+        self.assertEqual(self.findings(), set())
+        self.commit({"number.hpp": "#pragma once\nusing number = int;\n"})
+        self.assertEqual(self.findings(), {"new.cpp"})
 
 
 if __name__ == "__main__":
