@@ -63,6 +63,7 @@ endif()
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 if(PARTITA_TESTS)
     enable_testing()
+    set(CMAKE_EXPORT_COMPILE_COMMANDS ON)  # a test reads them
 endif()
 
 # Libraries and program without the tests: what the tidy preset builds.

@@ -4,6 +4,9 @@ add_test(NAME style.holds_in_the_whole_tree
 add_test(NAME style.rules_find_what_they_ban COMMAND Python3::Interpreter ${check_style} --self)
 set_tests_properties(style.holds_in_the_whole_tree style.rules_find_what_they_ban
                      PROPERTIES LABELS style)
+add_test(NAME style.folders_are_layers_and_build_their_own_sources
+         COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/check_folders.py
+                 ${PROJECT_BINARY_DIR})
 add_test(NAME style.lint_finds_planted_mistakes
          COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/check_tidy.py)
 add_test(NAME style.lint_finds_sources_that_need_their_neighbours

@@ -18,7 +18,8 @@ COLUMNS_MAX = 100
 FILE_LINES_MAX = 600
 FUNCTION_LINES_MAX = 90
 
-TOPS = ("text", "schedules", "runtime", "sim", "faults", "models", "corpus", "cli")
+TOPS = ("text", "schedules", "runtime", "sim", "faults", "models", "engine", "entrances", "corpus",
+        "cli")
 FOLDERS = TOPS + ("tests", "bench", "examples")
 CODE = (".cpp", ".hpp")
 TEXT = CODE + (".cmake", ".txt", ".json", ".py", ".sh", ".in")
@@ -27,15 +28,15 @@ TEXT = CODE + (".cmake", ".txt", ".json", ".py", ".sh", ".in")
 WORLD = {"schedules", "runtime", "sim", "faults"}
 TRIALS = WORLD | {"checkers", "trials"}
 ENGINE = TRIALS | {"corpus", "workers", "wording", "replaying", "searching"}
-COMMANDS = ENGINE | {"explaining", "exhausting", "crash_states", "suites", "test_lists",
-                     "test_runners"}
+COMMANDS = ENGINE | {"explaining", "crash_test", "suites"}
+PROGRAMS = TRIALS | {"applications", "processes", "images", "suites", "workloads", "compose"}
 USES = {
     "text": set(),
     "schedules": set(),
     "runtime": set(),
     "runtime/discovery": {"runtime"},
     "sim/linux/images": set(),
-    "sim/linux": {"runtime", "images"},
+    "sim/linux": {"runtime", "images", "processes"},
     "runtime/sockets": {"runtime"},
     "runtime/sqlite": {"runtime"},
     "sim": {"runtime", "schedules"},
@@ -44,21 +45,24 @@ USES = {
     "models/checkers": {"schedules"},
     "models/trials": WORLD | {"checkers"},
     "models/histories": TRIALS,
-    "engine/drawing": TRIALS,
     "models/asking": TRIALS,
     "models/applications": TRIALS | {"sqlite"},
-    "entrances/suites/lists": TRIALS,
-    "entrances/suites/runners": TRIALS | {"test_lists", "processes", "images"},
-    "models/programs": TRIALS | {"applications", "processes", "images", "test_lists",
-                                 "test_runners"},
+    "engine/editing": TRIALS,
+    "engine/shrinking": TRIALS | {"editing"},
+    "engine/drawing": TRIALS | {"editing"},
     "engine/workers": TRIALS,
     "engine/wording": TRIALS | {"workers"},
     "engine/replaying": TRIALS | {"corpus", "workers", "wording"},
     "engine/explaining": TRIALS | {"corpus", "workers", "wording", "replaying"},
     "engine/searching": TRIALS | {"corpus", "workers", "wording", "replaying"},
-    "engine/searching/exhaustive": ENGINE,
     "entrances/crash_test": ENGINE | {"applications"},
-    "entrances/suites": ENGINE | {"test_lists"},
+    "entrances/suites": ENGINE,
+    "entrances/suites/lists": TRIALS | {"suites"},
+    "entrances/suites/runners": TRIALS | {"suites", "processes", "images"},
+    "entrances/workloads": TRIALS,
+    "entrances/compose": {"images"},
+    "entrances/cluster": PROGRAMS,
+    "entrances/maelstrom": PROGRAMS,
     "cli/report": COMMANDS,
     "cli/options": COMMANDS | {"report"},
     "cli/why": COMMANDS | {"report", "options"},
@@ -82,20 +86,23 @@ USES = {
        "command_line"},
     "cli/executable": COMMANDS
     | {"processes", "applications", "cli", "full", "commands", "options", "report", "searches",
-       "debug", "why", "images", "command_line", "crash_test"},
+       "debug", "why", "images", "command_line", "compose"},
 }
-LIBRARIES = {library.split("/")[-1] for library in USES} | {"cli"}
+LIBRARIES = {library.split("/")[-1] for library in USES} | {"cli", "processes"}
 
 
 def library_of(path):
     """The key of USES that a file belongs to; None outside the libraries."""
     parts = path.split("/")
-    for length in (2, 1):
+    for length in (3, 2, 1):
         if "/".join(parts[:length]) in USES:
             return "/".join(parts[:length])
     return None
 
 
+PROGRAM_PARTS = ("models/trials/src/programs/", "engine/drawing/src/programs/",
+                 "engine/shrinking/src/programs/", "engine/shrinking/src/stalls/",
+                 "entrances/cluster/", "entrances/maelstrom/")
 # They declare the members and the function that select the parts for programs.
 SEAM_HEADERS = ("models/trials/include/partita/trials/application.hpp",
                 "models/trials/include/partita/trials/programs.hpp")
@@ -108,8 +115,8 @@ OUTSIDE = ("runtime/sockets/src/", "runtime/discovery/", "sim/linux/guest/",
            "sim/linux/src/machine/cycle_counter.cpp",
            "sim/linux/src/machine/surroundings.cpp",
            "examples/threads/", "engine/workers/", "engine/replaying/", "engine/searching/",
-           "engine/searching/exhaustive/", "entrances/crash_test/", "entrances/suites/",
-           "entrances/suites/runners/")
+           "entrances/crash_test/", "entrances/suites/")
+INSIDE = ("entrances/suites/lists/",)
 
 # The folders of the guest kernel. Each may include only earlier ones.
 GUEST_LAYERS = ("base", "host", "tasks", "files", "tree", "net", "memory", "sites", "async",
@@ -132,7 +139,7 @@ THIRD_PARTIES = {
     "sqlite3.h": ("corpus/src/", "runtime/sqlite/src/", "models/applications/src/sqlite/"),
     "raft.h": ("models/applications/libraft/src/",),
     "valgrind/": ("runtime/src/foreign.cpp",),
-    "rapidcheck": ("faults/", "models/"),
+    "rapidcheck": ("faults/", "models/", "engine/", "entrances/"),
     "CLI/": ("cli/",),
     "gtest/": (),
     "gmock/": (),
@@ -267,7 +274,7 @@ def in_deterministic_code(path):
     """Whether the bans on nondeterminism apply to the file."""
     top = path.split("/")[0]
     if top in ("cli", "tests", "bench") or path.startswith(OUTSIDE):
-        return False
+        return path.startswith(INSIDE)
     return top in FOLDERS
 
 
@@ -282,11 +289,11 @@ def ban_findings(path, raw_lines, code_lines):
 
 def seam_findings(path, code_lines):
     """General code must not ask whether it has actors or programs."""
-    if not path.startswith(TOPS) or path.startswith("models/programs/") or path in SEAM_HEADERS:
+    if not path.startswith(TOPS) or path.startswith(PROGRAM_PARTS) or path in SEAM_HEADERS:
         return
     for number, code in enumerate(code_lines, 1):
         if match := re.search(r"\b(runs_programs|has_slow_trials|has_own_clients)\b", code):
-            yield number, f"{match[1]} belongs to models/programs; use a part of system_kind"
+            yield number, f"{match[1]} is for the parts for programs; use a part of system_kind"
 
 
 def include_findings(path, raw_lines):
@@ -308,12 +315,12 @@ def include_findings(path, raw_lines):
         library = library_of(path)
         if library is None:
             continue
-        ours = re.match(r"(?:partita|cli|models)/(\w+)/", name)
+        ours = re.match(r"(?:partita|cli|engine|entrances)/(\w+)/", name)
         own = {library.split("/")[-1], "cli" if library == "cli/commands" else "text", "text"}
         if ours and ours.group(1) in LIBRARIES and ours.group(1) not in USES[library] | own:
             allowed = ", ".join(sorted(USES[library] | own))
             yield number, f"{library} must not include {name}; it may include {allowed}"
-        if name == "partita/partita.hpp" and top not in ("models", "cli"):
+        if name == "partita/partita.hpp" and top not in ("models", "engine", "entrances", "cli"):
             yield number, f"{top} must not include {name}; include the headers it needs"
         for prefix, places in THIRD_PARTIES.items():
             if name.startswith(prefix):

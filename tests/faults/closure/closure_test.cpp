@@ -19,7 +19,7 @@ using kind_pair = std::pair<fault_kind, fault_kind>;
 std::vector<fault_kind> kinds_for(machine_shape shape) {
     std::vector<fault_kind> kinds = all_fault_kinds(random_machine(shape));
     std::erase_if(kinds, [](fault_kind kind) { return row_of(kind).sites.empty(); });
-    // The stub has no threads. tests/engine/drawing/check_threads.py does the same for a real program.
+    // The stub has no threads. check_threads.py does the same for a real program.
     std::erase(kinds, fault_kind::stall);
     // Nor has it children or connections with itself; see check_inner_faults.py.
     std::erase_if(kinds,
