@@ -1,4 +1,5 @@
-# The folders here follow those of the product. support, scenarios and fuzz serve several of them.
+# The folders here follow those of the product. compatibility, fuzz, scenarios and support serve
+# several of them.
 find_package(GTest 1.12 CONFIG REQUIRED)
 find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 include(GoogleTest)
@@ -80,6 +81,7 @@ add_subdirectory(sim/ext4)
 add_subdirectory(sim/linux/calls)
 add_subdirectory(cli/page)
 add_subdirectory(bench)
+add_subdirectory(compatibility)
 add_subdirectory(deploy)
 add_subdirectory(deploy/packaging)
 add_subdirectory(docs)

@@ -416,6 +416,8 @@ def files_below(root):
     for folder in FOLDERS + ("cmake", "tools"):
         for path in sorted((root / folder).rglob("*")):
             relative = path.relative_to(root).as_posix()
+            if relative.startswith("tests/compatibility/releases/"):
+                continue
             if "__pycache__" in relative or not path.is_file():
                 continue
             is_data = relative.split("/")[0] in ("tests", "examples") and (

@@ -1,0 +1,11 @@
+# A script: each line of names.txt is one of ${components}, or a header in one of ${folders}.
+cmake_minimum_required(VERSION 3.25)
+file(STRINGS ${CMAKE_CURRENT_LIST_DIR}/names.txt missing)
+list(REMOVE_ITEM missing ${components})
+foreach(folder IN LISTS folders)
+    file(GLOB_RECURSE headers RELATIVE ${folder} ${folder}/*.hpp)
+    list(REMOVE_ITEM missing ${headers})
+endforeach()
+if(missing)
+    message(FATAL_ERROR "released, but not installed: ${missing}")
+endif()
