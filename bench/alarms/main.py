@@ -16,7 +16,8 @@ sys.path.insert(1, str(Path(__file__).resolve().parents[1]))
 from searches import Search, result_of  # noqa: E402
 from searching import executable, pattern, positive  # noqa: E402
 from suites import FOLDER, BuildError, Test, prepare, read_tests  # noqa: E402
-from summary import Row, format_cell, format_details, format_totals, totals_of  # noqa: E402
+from summary import (Row, format_cell, format_details, format_totals, has_label,  # noqa: E402
+                     surprises_in, totals_of)
 
 QUICK_PERCENT = 20
 
@@ -35,22 +36,24 @@ def parse_arguments() -> argparse.Namespace:
     add("--suites", type=Path, default=FOLDER.parents[1] / "build" / "alarms",
         help="the programs are built and kept here")
     add("--results", type=Path, help="kept here, so that a run resumes; default: SUITES/results")
-    add("--quick", action="store_true", help="a few trials of a few tests; none may be skipped")
+    add("--quick", action="store_true", help="a few tests; each must have its known outcome")
     add("--packages", action="store_true", help="print the Debian packages that they need instead")
     add("--json", action="store_true")
     try:
         arguments = parser.parse_args()
     except argparse.ArgumentError as error:
         parser.exit(2, f"{parser.prog}: {error}\n")
-    arguments.percent = arguments.percent or (QUICK_PERCENT if arguments.quick else 100)
     arguments.results = arguments.results or arguments.suites / "results"
     return arguments
 
 
 def search_of(test: Test, build: Path, arguments: argparse.Namespace) -> Search:
     delay_max = arguments.delay_max if build == arguments.program else None
+    # Fewer trials could hide an alarm that the whole benchmark has shown.
+    percent = arguments.percent or (
+        QUICK_PERCENT if arguments.quick and not has_label(test) else 100)
     return Search(test.suite.program_in(build), test, arguments.suites / test.suite.name,
-                  arguments.seed, arguments.percent, delay_max, is_timed=not arguments.quick)
+                  arguments.seed, percent, delay_max, is_timed=not arguments.quick)
 
 
 def measure(tests: list[Test], builds: list[Path],
@@ -112,8 +115,11 @@ def main() -> int:
     builds: list[Path] = list(dict.fromkeys(filter(None, [arguments.program, arguments.compare])))
     rows = measure(tests, builds, arguments)
     print_report(rows, skipped, arguments)
-    is_complete = bool(tests) and not (arguments.quick and skipped)
-    return 0 if is_complete and totals_of(rows[arguments.program]).is_acceptable else 1
+    if arguments.quick:
+        surprises = surprises_in(rows[arguments.program])
+        sys.stderr.writelines(f"{it}\n" for it in surprises)
+        return 1 if skipped or surprises else 0
+    return 0 if tests and totals_of(rows[arguments.program]).is_acceptable else 1
 
 
 if __name__ == "__main__":

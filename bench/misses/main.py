@@ -99,10 +99,11 @@ def main() -> int:
     rows = measure_all(variants, arguments)
     failures = [row for row in rows if row.outcome in (Outcome.MISSED, Outcome.ALARM)]
     paragraphs = [*(format_failure(row, arguments) for row in failures),
-                  "\n".join(format_later(row) for row in rows if row.variant.later),
+                  "\n".join(format_later(row) for row in rows
+                            if row.variant.later and row not in failures),
                   format_table(rows)]
     print("\n\n".join(filter(None, paragraphs)))
-    return 1 if failures else 0
+    return 0 if all(row.is_expected for row in rows) else 1
 
 
 if __name__ == "__main__":

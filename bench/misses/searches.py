@@ -42,6 +42,13 @@ class Row:
     outcome: Outcome
     detail: str
 
+    @property
+    def is_expected(self) -> bool:
+        """A variant that passes must lose its key `later`, or it could be missed again unseen."""
+        if self.variant.later:
+            return self.outcome is Outcome.LATER
+        return self.outcome not in (Outcome.MISSED, Outcome.ALARM)
+
 
 def violations_in(document: dict[str, Any]) -> list[str]:
     """Leaves out the failures that a result only lists, such as those of the first start."""
@@ -102,4 +109,5 @@ def measure(program: Path, variant: Variant, folder: Path) -> Row:
             if is_on_first_screen(report.excuses[name], text):
                 return Row(variant, Outcome.EXCUSED, report.excuses[name])
         detail += f"; the first screen does not name {', '.join(names)}"
-    return Row(variant, Outcome.LATER if variant.later else Outcome.MISSED, detail)
+    is_later = variant.later and report.verdict == "holds"
+    return Row(variant, Outcome.LATER if is_later else Outcome.MISSED, detail)

@@ -51,7 +51,7 @@ class Variant:
 
     @property
     def arguments(self) -> list[str]:
-        must_be_found = not (self.is_correct or self.excuses or self.later)
+        must_be_found = not (self.is_correct or self.excuses)
         trials = self.trials * (TRIALS_FACTOR if must_be_found else 1)
         return shlex.split(self.command.format(bug=self.name, trials=trials))
 
@@ -96,6 +96,6 @@ def select_variants(entrances: Iterable[str], pattern: str, is_quick: bool) -> l
     """Includes the correct system of each, because a find proves nothing if that fails too."""
     variants = [it for entrance in dict.fromkeys(entrances) for it in read_entrance(entrance)]
     broken = [it for it in variants if not it.is_correct and re.search(pattern, it.name)
-              and (it.is_quick or not is_quick)]
+              and (it.is_quick or it.later or not is_quick)]
     commands = {it.command for it in broken}
     return [it for it in variants if it in broken or (it.is_correct and it.command in commands)]
