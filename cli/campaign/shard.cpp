@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <fstream>
 #include <iterator>
+#include <sstream>
 
 #include <cli/campaign/working_directory.hpp>
 #include <cli/options/reproduction.hpp>
@@ -443,8 +444,9 @@ void run_units(const session& invocation, const campaign& campaign, const campai
 
 std::string program_identity() {
     std::ifstream file(find_own_program().file, std::ios::binary);
-    const std::string bytes{std::istreambuf_iterator<char>(file), {}};
-    return build_in_words() + ", " + content_digest(bytes).substr(0, 16);
+    std::ostringstream bytes;
+    bytes << file.rdbuf();
+    return build_in_words() + ", " + content_digest(bytes.view()).substr(0, 16);
 }
 
 }  // namespace partita::cli
