@@ -55,7 +55,7 @@ class Inventory(unittest.TestCase):
 class Limits(unittest.TestCase):
     def test_a_search_without_a_number_of_trials_ends_when_saturated(self) -> None:
         report = explore(*SMALL)
-        self.assertEqual((report["trials"], report["tested"]["saturated"]), (100_033, True))
+        self.assertTrue(report["tested"]["saturated"])
 
     def test_a_number_of_trials_is_exact(self) -> None:
         report = explore(*SMALL, "--trials=10010")

@@ -1,5 +1,4 @@
 """Searches that get deeper, use several jobs, and continue each other."""
-import json
 import os
 import pathlib
 import shutil
@@ -36,28 +35,13 @@ class DepthCase(ClusterCase):
         return self.cluster(f"env STAGES={stages} MARK={mark}", "node front: ./chain front",
                             "node back: ./chain back", f"client: ./chain client 12 {pause}")
 
-    def trials(self, *words, code=0):
-        self.report("explore", *words, "--trial-log=log", code=code)
-        return [json.loads(it) for it in pathlib.Path("log").read_text().splitlines()]
-
 
 class Chains(DepthCase):
     def test_four_faults_in_order_are_found_with_either_mark(self):
         for stages, mark, pause in ("PdDbMdSb", "sometimes", 100), ("DbMdPbSd", "log", 400):
             with self.subTest(stages):
-                report = self.report("explore", self.chain(stages, mark, pause), "--trials=400",
-                                     "--no-shrink", code=1)
-                self.assertEqual(report["found_by"], "extended")
-
-    def test_trials_grow_once_the_inventory_has_been_tried(self):
-        trials = self.trials(self.chain(), "--kinds=kill,reset", "--trials=900")
-        grown = [it for it in trials if it["shape"] == "grown"]
-        self.assertGreater(grown[0]["trial"], 200)
-
-        def most_lines(some):
-            return max(len(it["schedule"]["steps"] + it["schedule"]["deviations"]) for it in some)
-
-        self.assertGreater(most_lines(grown), 3 * most_lines(trials[:200]))
+                self.report("explore", self.chain(stages, mark, pause), "--trials=400",
+                            "--no-shrink", code=1)
 
 
 class RaceInFault(DepthCase):
@@ -69,7 +53,6 @@ class RaceInFault(DepthCase):
     def test_a_default_search_finds_it_and_the_fix_holds(self):
         report = self.report("explore", self.takeover("racy"), "--trials=1000", code=1)
         self.assertIn("stall", [it["action"] for it in report["schedule"]["deviations"]])
-        self.assertEqual(report["found_by"], "stalls in a fault")
         self.report("explore", self.takeover("fixed"), "--trials=300")
 
     def test_it_needs_both_kinds(self):

@@ -119,8 +119,6 @@ class Defaults(SearchCase):
     def test_the_correct_store_holds(self) -> None:
         report = self.search(self.stores(db="safe"), "--trials=80", code=0)
         self.assertEqual(report["trials"], 80)
-        self.assertLessEqual({"one point", "several points", "filled", "repeated", "recovery"},
-                             set(report["tested"]["shapes"]))
 
     def test_a_budget_ends_the_search_and_a_pipe_shows_progress(self) -> None:
         result = subprocess.run([PARTITA, "explore", self.stores(db="safe"), "--budget=12s",

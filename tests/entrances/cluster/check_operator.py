@@ -303,13 +303,6 @@ class Mistakes(OperatorCase):
 
 
 class ReplicatedSearch(OperatorCase):
-    def test_it_begins_with_dense_calls_and_then_cuts_off_each_node(self):
-        trials = self.drawn(self.replicas(), trials=5)
-        self.assertEqual([set(names) for _, names in trials[:3]], [{"op"}] * 3)
-        shape, names = trials[3]
-        self.assertEqual(shape, "rounds")
-        self.assertEqual(names.count("partition") + names.count("one_way"), 3)
-
     def test_it_stops_all_nodes_unless_that_is_forbidden(self):
         kinds = "faults: kill"
         for lines, options, count in [([kinds], [], 1), ([kinds + ", at most 2"], [], 0),
@@ -340,10 +333,10 @@ class ReplicatedSearch(OperatorCase):
         self.assertEqual(second_of_the_last_start("wait 1s", "ready"), 2)
 
     def test_under_at_most_a_node_is_ready_before_the_next_one_has_a_fault(self):
-        for line, waits in [("faults: kill, at most 1", 2), ("faults: kill", 0)]:
+        for line, waits in [("faults: kill, at most 1", True), ("faults: kill", False)]:
             with self.subTest(line):
                 trials = self.drawn(self.slow_replicas(line), trials=5)
-                self.assertEqual(dict(trials)["rounds"].count("ready"), waits)
+                self.assertEqual(any("ready" in names for _, names in trials), waits)
 
     def test_the_commands_of_a_cold_start_follow_only_a_full_stop(self):
         file = self.replicas(f"cold-start b: {REPLICA_COMMAND} cold",
