@@ -21,8 +21,8 @@ class OutputCase(ClusterCase):
         self.assertLessEqual(text.count("\n"), SCREEN_LINES, text)
 
     def service(self):
-        return self.cluster("node db: python3 server.py", "ready db: python3 fetch.py db",
-                            "final: python3 fetch.py db")
+        return self.cluster("node db: busybox nc -ll -p 7 -e echo up", "ready db: busybox nc db 7",
+                            "final: busybox nc db 7")
 
 
 class Results(OutputCase):

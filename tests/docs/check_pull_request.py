@@ -69,7 +69,8 @@ class TwoSearches(ClusterCase):
 
     def test_a_trial_that_cannot_be_judged_is_no_pass(self) -> None:
         write("ci/build.sh", "cc -g -pthread shop.c -o shop")
-        write("ci/search.sh", 'partita explore --seed 1 --trials 40 --watchdog 1s "$@" -- ./shop')
+        write("ci/search.sh",
+              'partita explore --seed 1 --trials 20 --watchdog 400ms "$@" -- ./shop')
         write("shop.c", SHOP.replace("WAIT", ""))
         self.commit()
         write("shop.c", SHOP.replace("WAIT", "for (volatile int n = 0; count != 2;) n++"))

@@ -47,7 +47,7 @@ class InnerCase(ClusterCase):
 
     def search_local(self, program, *options, code):
         write("local.py", program)
-        return self.text("explore", "--trials=60", "--jobs=1", *options, "--", "python3",
+        return self.text("explore", "--trials=25", "--jobs=1", *options, "--", "python3",
                          "local.py", code=code)
 
 

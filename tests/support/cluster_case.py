@@ -13,8 +13,12 @@ while True:
     with server.accept()[0] as peer:
         peer.sendall(open('data', 'rb').read() if os.path.exists('data') else b'none')
 """
-# Prints the answer of the host, and fails if there is none.
-FETCH = IMPORTS + "print(socket.create_connection((sys.argv[1], 7)).recv(99), file=sys.stderr)"
+# Prints the answer of the host, and fails if there is none. Probes run it often, and most of its
+# time would go into importing `socket`.
+FETCH = """import _socket, sys
+link = _socket.socket()
+link.connect((sys.argv[1].encode(), 7))
+print(link.recv(99), file=sys.stderr)"""
 
 
 def write(name: str, *lines: str) -> str:

@@ -157,7 +157,7 @@ class Commands(DrawnCase):
         self.assertIn("1 reproduce", self.text("regress", code=1))
         program = pathlib.Path("planted_store.py")
         program.write_text(program.read_text().replace('BUG != "unsynced"', "True"))
-        self.assertIn("1 fixed", self.text("regress"))
+        self.assertIn("1 fixed", self.text("regress", "--neighbours=40"))
 
     def test_given_operations_replace_the_drawn_ones(self) -> None:
         words = "--with=op add 7", "--with=wait 1s", "--kinds=crash"

@@ -38,6 +38,13 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.send_response(200)
         self.end_headers()
 http.server.HTTPServer(("", 80), Handler).serve_forever()"""
+ASK = """def ask(request):
+    try:
+        with socket.create_connection((b"front", 80), 20) as link:
+            link.sendall(request.encode())
+            return link.makefile("rb").read()
+    except OSError:
+        return b''"""
 CALL = 'back at receive front -> back "POST /charges" #1'
 
 
@@ -168,12 +175,13 @@ class LongSuites(ShopCase):
     def suite(self, bug, *order_test):
         """Twenty tests that cause no call surround the one that does."""
         idle = ["@pytest.mark.parametrize('n', range(10))", "def test_{}(n): fetch('GET')"]
-        write("test_shop.py", "import os, pytest", "state = []",
+        write("test_shop.py", "import os, pytest, socket", "state = []", ASK,
               "def fetch(method): state.append(method); "
-              "return os.system(f'curl -fs -m 20 -X {method} http://front/orders')",
+              "return int(b' 200 ' not in ask(f'{method} /orders HTTP/1.1\\r\\n\\r\\n'))",
               *(it.format("first") for it in idle), *order_test,
               *(it.format("last") for it in idle))
-        return self.shop(bug, tests="/usr/bin/python3 -m pytest")
+        return self.shop(bug, "env PYTEST_DISABLE_PLUGIN_AUTOLOAD=1", "recovers: 15s",
+                         tests="/usr/bin/python3 -m pytest --assert=plain")
 
     def test_a_call_has_its_faults_with_only_its_own_test(self):
         cluster = self.suite("twice", "def test_order(): assert fetch('POST') == 0")

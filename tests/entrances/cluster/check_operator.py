@@ -63,10 +63,11 @@ if first != 'adapter': sys.exit(ask(first, rest[0]) is None and rest[0] != 'quit
 for it in map(json.loads, sys.stdin):
     answers = [ask(host, str(it.get('value', 'get'))) for host in rest]
     enough = len(rest) - answers.count(None) >= 2
-    words = [word for each in answers for word in each or []]
-    numbers = sorted({int(word) for word in words if words.count(word) >= 2})
+    words = sorted(word for each in answers for word in each or []) if it['f'] == 'read' else []
+    numbers = sorted({int(word) for word, other in zip(words, words[1:]) if word == other})
     print(json.dumps({'value': numbers} if enough else {'error': 'no majority'}), flush=True)
 """
+IDS = """while read -r line; do echo "{\\"value\\": $((n += 1))}"; done"""
 REPLICA_COMMAND = "python3 -S replica.py"
 TOOL_COMMAND = "python3 -S tool.py"
 
@@ -85,6 +86,12 @@ class OperatorCase(ClusterCase):
                             "workload: set", "converges: off",
                             f"adapter: {TOOL_COMMAND} adapter {' '.join(names)}", *lines)
 
+    def idle_servers(self, *lines):
+        """For what a search draws, which needs no store."""
+        return self.cluster(*(f"node {it}: sleep 9999" for it in "abc"),
+                            "workload: unique-ids clients=1",
+                            "adapter: sh " + write("ids.sh", IDS), *lines)
+
     def schedule(self, file, *steps):
         return write("a.schedule", f"app processes cluster={file}", *steps)
 
@@ -99,6 +106,10 @@ class OperatorCase(ClusterCase):
     def search(self, file, *options, trials=14, code=0):
         return self.report("explore", file, "--seed=1", f"--trials={trials}", "--no-save",
                            *options, code=code)
+
+    def control(self, file, failure):
+        """Searches a fixed system for a little longer than its bug needed."""
+        return self.search(file, trials=failure["trials"] + 3)
 
     def drawn(self, file, *options, trials=30):
         """The trials of a search, as their shapes and names_in()."""
@@ -121,16 +132,16 @@ class AdminCommands(OperatorCase):
         report = self.search(self.replicas(self.COMPACT, flags="compacts-badly"), code=1)
         self.assertEqual(report["violation"]["property"], "history")
         self.assertIn("admin", names_in(report["schedule"]))
-        tested = self.search(self.replicas(self.COMPACT))["tested"]
+        tested = self.control(self.replicas(self.COMPACT), report)["tested"]
         self.assertGreater(tested["operated"]["admin compact"]["ok"], 0)
         self.assertEqual(sorted(tested["operations"]), ["add", "read"])
 
     def test_one_that_always_fails_is_named(self):
-        file = self.replicas("admin broken: false")
+        file = self.idle_servers("admin broken: false")
         self.assertIn("a successful `admin broken`: each attempt has failed",
                       self.text("explore", file, "--seed=1", "--trials=12", "--no-save"))
         self.assert_violates(
-            self.report("run", self.schedule(file, "op add 1", "admin broken"),
+            self.report("run", self.schedule(file, "op generate", "admin broken"),
                         "--set=no-excuse=admin-failure", code=1), "exits", "client failed")
 
     def test_a_counterexample_is_not_fixed_by_breaking_its_command(self):
@@ -138,7 +149,8 @@ class AdminCommands(OperatorCase):
         steps = [f"admin compact server={it}" for it in "abc"]
         self.stored(self.schedule(file, "op add 1", "wait 1s", *steps))
         self.replicas("admin compact: false", flags="compacts-badly")
-        self.assertIn("the command of `admin compact` fails", self.text("regress", code=4))
+        self.assertIn("the command of `admin compact` fails",
+                      self.text("regress", "--neighbours=10", code=4))
 
     def test_a_local_one_runs_on_its_server(self):
         file = self.replicas("admin show: --local sh -c 'echo version of $(hostname)'")
@@ -168,7 +180,7 @@ class Upgrades(OperatorCase):
         report = self.search(self.replicas(self.UPGRADE + " refuses-old-data"), code=1)
         self.assert_violates(report, "exits", "server exited")
         self.assertEqual(names_in(report["schedule"]), ["op", "upgrade"])
-        tested = self.search(self.replicas(self.UPGRADE))["tested"]
+        tested = self.control(self.replicas(self.UPGRADE), report)["tested"]
         self.assertEqual(list(tested["operated"]), ["upgrade"])
 
     def test_the_step_ends_at_once_when_the_new_version_exits(self):
@@ -179,8 +191,7 @@ class Upgrades(OperatorCase):
         self.assertLess(step["responded_ns"] - step["invoked_ns"], 5e9)
 
     def test_the_bounds_name_the_long_faults(self):
-        text = self.partita("explore", self.replicas(), "--seed=1", "--trials=4", "--no-save",
-                            "--verbose")
+        text = self.partita("explore", self.idle_servers(), "--trials=4", "--no-save")
         self.assertIn("some may last for minutes", text)
 
     def test_a_version_that_never_becomes_ready_does_not_recover(self):
@@ -221,7 +232,8 @@ class Upgrades(OperatorCase):
         self.assertGreater(overlapping, 0)
 
     def test_a_search_goes_back_only_if_the_file_allows_it(self):
-        tested = self.search(self.replicas(self.UPGRADE, "downgrade: on"), trials=25)["tested"]
+        file = self.idle_servers("upgrade: sleep 8888", "downgrade: on")
+        tested = self.search(file, trials=25)["tested"]
         self.assertEqual(list(tested["operated"]), ["downgrade", "upgrade"])
         self.assert_refused("downgrade", "run",
                             self.schedule(self.replicas(self.UPGRADE), "downgrade a"))
@@ -259,7 +271,7 @@ class Membership(OperatorCase):
         self.assertEqual(report["violation"]["property"], "history")
         self.assertIn("replace", names_in(report["schedule"]))
         copy = f"post-join: --local {TOOL_COMMAND} copy ${{server}}"
-        self.assertGreater(self.search(self.replicas(*lines, copy, names="ab"))
+        self.assertGreater(self.control(self.replicas(*lines, copy, names="ab"), report)
                            ["tested"]["operated"]["replace"]["ok"], 0)
 
     def test_a_late_server_must_listen(self):
@@ -309,7 +321,7 @@ class ReplicatedSearch(OperatorCase):
                                       ([kinds], ["--tolerance=2"], 0),
                                       ([kinds], ["--tolerance=3"], 1)]:
             with self.subTest(lines + options):
-                trials = self.drawn(self.replicas(*lines), *options, trials=8)
+                trials = self.drawn(self.idle_servers(*lines), *options, trials=8)
                 self.assertEqual(len({shape for shape, _ in trials} & {"full stop"}), count)
 
     def slow_replicas(self, *lines):
@@ -363,8 +375,8 @@ if os.fork() == 0:
         link.sendto(b'alive', (sys.argv[1].encode(), 9))
         time.sleep(10)
 while True: link.recv(9)""")
-        file = self.replicas("node x: python3 -S lease.py y", "node y: python3 -S lease.py x",
-                             "faults: partition", "spare: a b c")
+        file = self.idle_servers("node x: python3 -S lease.py y", "node y: python3 -S lease.py x",
+                                 "faults: partition", "spare: a b c")
         self.assert_violates(self.search(file, "--no-shrink", trials=150, code=1), "exits",
                              "server exited")
 
@@ -400,10 +412,11 @@ for it in map(json.loads, sys.stdin): print(json.dumps({'value': call(it)}), flu
 
     def test_commands_overlap_in_a_search_but_not_in_an_older_schedule(self):
         file = self.commands("")
-        self.assertEqual(self.search(file, code=1)["violation"]["property"], "history")
+        report = self.search(file, code=1)
+        self.assertEqual(report["violation"]["property"], "history")
         self.steps(file, "op add 1", "op add 2 client=2")
         self.steps(file, "op add 1", "op add 2 client=2 process=2", code=1)
-        self.search(self.commands("flock lock"), trials=40)
+        self.control(self.commands("flock lock"), report)
 
     def test_a_search_finds_a_missing_lock_between_adapters_and_the_fix_holds(self):
         self.search(self.adapter(""), trials=10)

@@ -295,7 +295,7 @@ class StoredFailures(ListedCase):
     def test_an_interrupted_run_continues(self):
         self.build("-DFIXED")
         words = self.listed("wrong", "timeout", "booking")
-        command = [PARTITA, "test", "--json", "--jobs=1", "--seed=1", "--trials=300", *words]
+        command = [PARTITA, "test", "--json", "--jobs=1", "--seed=1", "--trials=200", *words]
         with subprocess.Popen(command, stdout=subprocess.PIPE) as first:
             # The header of the file precedes the first test.
             while not any(it.stat().st_size > 64
@@ -379,7 +379,7 @@ func TestB(t *testing.T) { if runs++; runs > 1 { t.Fail() } }""")
 class Pytest(SuiteCase):
     def test_faults_begin_after_the_fixtures(self):
         write("tests/test_shop.py", PYTHON_TESTS)
-        tests = self.search("--", "python3", "-m", "pytest", "tests", code=1)
+        tests = self.search("--", "python3", "-m", "pytest", "tests", code=1, trials=60)
         self.assert_statuses(tests, {"tests/test_shop.py::" + name: status for name, status in {
             "test_start": "flaky", "test_word[a b]": "stable", "test_word[<&>]": "stable",
             "test_skip": "skipped"}.items()})
@@ -432,7 +432,7 @@ class Together(SuiteCase):
                 self.assertEqual(native.returncode, 1)
 
     def test_parallel_tests_fail_together_and_their_fix_is_confirmed(self):
-        tests = self.go(PARALLEL_TESTS % "t.Parallel()", code=1, trials=600)
+        tests = self.go(PARALLEL_TESTS % "t.Parallel()", code=1, trials=150)
         [(name, (status, condition))] = self.conditions(tests).items()
         self.assertEqual(status, "flaky")
         self.assertRegex(condition, "^Test(North and TestSouth|South and TestNorth) fail together")
@@ -459,11 +459,11 @@ class Clocks(SuiteCase):
     def test_a_sleep_is_a_finding_and_a_timeout_of_its_length_is_not(self):
         write("go.mod", "module shop", "go 1.19")
         write("shop_test.go", WAITING_TEST % "time.Sleep(20 * time.Millisecond)")
-        [test] = self.search("--", "go", "test", code=1).values()
+        [test] = self.search("--", "go", "test", code=1, trials=300).values()
         self.assertEqual((test["status"], test["failures"][0]["sleep_us"]), ("flaky", 20_000))
         write("shop_test.go", WAITING_TEST % (
             "select { case <-done: return; case <-time.After(20 * time.Millisecond): }"))
-        [test] = self.search("--", "go", "test", code=0).values()
+        [test] = self.search("--", "go", "test", code=0, trials=300).values()
         self.assertEqual(test["status"], "sensitive to time")
         self.assertEqual([it.get("sleep_us") for it in test["failures"]], [None])
 

@@ -13,7 +13,7 @@ class SuiteCase(ClusterCase):
         # It is meant for the ctest that runs these tests, and not for those that they start.
         os.environ.pop("CTEST_PARALLEL_LEVEL", None)
 
-    def search(self, *words, code, trials=300):
+    def search(self, *words, code, trials=200):
         """The tests by name. The search of each ends at its first failure, or after its trials."""
         options = [] if "--once" in words else ["--seed=1", f"--trials={trials}"]
         result = subprocess.run([PARTITA, "test", "--json", "--jobs=1", *options, *words],

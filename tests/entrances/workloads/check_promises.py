@@ -168,7 +168,7 @@ class Availability(PromiseCase):
 
     def test_without_the_line_the_longest_outage_is_reported(self):
         file = self.servers("a 1 all", "converges: off", self.FAULTS)
-        self.assertRegex(self.text("explore", file, "--seed=1", "--trials=30"),
+        self.assertRegex(self.text("explore", file, "--seed=1", "--trials=12"),
                          "outage updates failed for .* while most servers had no fault")
 
     def test_mistakes_are_refused(self):

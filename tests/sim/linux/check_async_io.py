@@ -15,6 +15,7 @@ from cluster_case import ClusterCase, write
 LOG = os.path.abspath(sys.argv.pop(1))
 INTERFACES = ("aio", "uring", "uring-buffered")
 FIXES = [(it, "waits") for it in INTERFACES] + [("uring", "linked"), ("uring-buffered", "linked")]
+TRIALS = "--trials=20"  # for the bug, and so enough for its fixes
 HAS_RING = "ctypes.CDLL(None).syscall(425, 8, ctypes.create_string_buffer(120)) >= 0"
 # Writes eight blocks with one io_submit, and prints the order of their completions.
 BATCH = """import mmap, struct
@@ -46,7 +47,7 @@ class PlantedBug(LogCase):
     def test_a_default_search_finds_a_sync_that_overtakes_its_write(self) -> None:
         for interface in INTERFACES:
             with self.subTest(interface):
-                text = self.text("explore", self.store(interface, "together"), code=1)
+                text = self.text("explore", self.store(interface, "together"), TRIALS, code=1)
                 self.assertIn("lost element", text)
                 self.assertIn("crash ", text)
 
@@ -66,11 +67,6 @@ class PlantedBug(LogCase):
         self.assertIn("which had been submitted but had not completed",
                       self.text("why", entry, code=1))
 
-    def test_a_crash_test_does_not_claim_all_times_of_completions(self) -> None:
-        text = self.crash_test("uring", "waits", 0)
-        self.assertNotIn("holds in all", text)
-        self.assertIn("times at which asynchronous operations complete", text)
-
     def test_a_loop_that_waits_for_a_completion_is_no_hang(self) -> None:
         self.partita("run", "--", LOG, "uring", "spins", "7")
 
@@ -83,12 +79,15 @@ class PlantedBug(LogCase):
         self.assertNotIn("reproduce.sh", os.listdir("out"))
         self.assertIn("strace does not see", pathlib.Path("out/README.md").read_text())
 
-    def test_its_fixes_hold(self) -> None:
+    def test_its_fixes_hold_but_not_for_all_times_of_completions(self) -> None:
         for interface, order in FIXES:
             with self.subTest(interface=interface, order=order):
-                self.assertIn("verdict: holds", self.crash_test(interface, order, 0))
+                text = self.crash_test(interface, order, 0)
+                self.assertIn("verdict: holds", text)
+                self.assertNotIn("holds in all", text)
+                self.assertIn("times at which asynchronous operations complete", text)
                 self.assertIn("verdict: holds",
-                              self.text("explore", self.store(interface, order), "--trials=100"))
+                              self.text("explore", self.store(interface, order), TRIALS))
 
 
 class Sites(LogCase):

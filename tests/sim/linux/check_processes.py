@@ -64,7 +64,7 @@ class Kernel(Case):
         self.assertEqual(self.doctor("ctypes.string_at(8)", 1)["ending"], "was killed by SIGSEGV")
 
     def test_a_limit_is_named_and_is_not_a_violation(self) -> None:
-        text = self.partita("run", self.cluster("node: yes"), code=4)
+        text = self.partita("run", self.cluster("node: yes " + "y" * 200), code=4)
         self.assertIn("output limit", text)
 
     def test_ended_children_leave_the_process_table_at_once(self) -> None:
