@@ -1,6 +1,7 @@
 # The folders here follow those of the product. compatibility, fuzz, scenarios and support serve
 # several of them.
 find_package(GTest 1.12 CONFIG REQUIRED)
+set(Python3_ROOT_DIR /usr CACHE PATH "The Python that has the modules of tools/packages.txt")
 find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 include(GoogleTest)
 include(functions.cmake)
@@ -87,3 +88,5 @@ add_subdirectory(deploy/packaging)
 add_subdirectory(docs)
 add_subdirectory(fuzz)
 add_subdirectory(tools)
+
+partita_start_long_tests_first()

@@ -85,6 +85,23 @@ function(partita_add_short_form folder name class case)
                             ${arguments_of_${name}} ${class}.test_${case})
 endfunction()
 
+# Orders the tests that this directory has added: first those of slow.txt, then the others. Those of
+# GoogleTest are short, and keep the processors busy at the end.
+function(partita_start_long_tests_first)
+    file(STRINGS ${PROJECT_SOURCE_DIR}/tests/slow.txt patterns REGEX "^(long|ci) ")
+    list(TRANSFORM patterns REPLACE "^[a-z]+ " "")
+    list(JOIN patterns | slow)
+    get_directory_property(names TESTS)
+    foreach(name IN LISTS names)
+        # CTest compares a cost with the seconds that other tests took in its previous run.
+        set(seconds 3)
+        if(name MATCHES ${slow})
+            set(seconds 30)
+        endif()
+        set_tests_properties(${name} PROPERTIES COST ${seconds})
+    endforeach()
+endfunction()
+
 # A test that cannot run here still appears in the results, as skipped.
 function(partita_add_skipped_test name reason)
     add_test(NAME ${name} COMMAND ${CMAKE_COMMAND} -E echo "skipped: ${reason}")

@@ -121,6 +121,11 @@ unit_folders() {
     sed -nE 's/^partita_add_unit_tests\(([^ ]+) .*/\1/p' "$root/tests/CMakeLists.txt"
 }
 
+# slow_tests GROUPS: one regular expression for the tests of the groups of tests/slow.txt that match.
+slow_tests() {
+    sed -nE "s/^($1) //p" "$root/tests/slow.txt" | paste -sd '|'
+}
+
 # digest: a short hash of the standard input.
 digest() {
     sha256sum | cut -c -24
@@ -138,5 +143,5 @@ build_races() {
 
 # The groups of tools/packages.txt that CI installs.
 # shellcheck disable=SC2034 # for the scripts that source this
-ci_groups=(build test clang lint containers docs package roots soak servers server-gunicorn
-    server-nginx server-postgresql)
+ci_groups=(build test clang lint containers docs package page roots soak servers
+    server-gunicorn server-nginx server-postgresql)

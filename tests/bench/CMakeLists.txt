@@ -28,3 +28,5 @@ set_tests_properties(bugs.most_quick_searches_find_their_bug
                      PROPERTIES FIXTURES_REQUIRED no_results)
 
 partita_add_script_tests(check_*.py)
+
+partita_start_long_tests_first()

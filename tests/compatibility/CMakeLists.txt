@@ -13,3 +13,5 @@ get_property(header_folders GLOBAL PROPERTY PARTITA_HEADER_FOLDERS)
 add_test(NAME compatibility.released_targets_and_headers_are_installed
          COMMAND ${CMAKE_COMMAND} "-Dcomponents=${components}" "-Dfolders=${header_folders}"
                  -P ${CMAKE_CURRENT_SOURCE_DIR}/check_names.cmake)
+
+partita_start_long_tests_first()

@@ -64,3 +64,5 @@ if(TARGET partita_program)
                          deploy.discovery_trusts_only_the_authority_of_the_account
                          PROPERTIES LABELS deploy SKIP_RETURN_CODE 77 TIMEOUT 120)
 endif()
+
+partita_start_long_tests_first()

@@ -51,3 +51,5 @@ if(PARTITA_INSTALL AND CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILE
                                  "needs the packages of the group docs in tools/packages.txt")
     endif()
 endif()
+
+partita_start_long_tests_first()

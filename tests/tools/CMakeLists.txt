@@ -14,3 +14,6 @@ add_test(NAME style.lint_finds_sources_that_need_their_neighbours
 set_tests_properties(style.lint_finds_planted_mistakes
                      style.lint_finds_sources_that_need_their_neighbours
                      PROPERTIES LABELS style SKIP_REGULAR_EXPRESSION "OK \\(skipped")
+partita_add_script_tests(check_skips.py)
+
+partita_start_long_tests_first()

@@ -6,6 +6,7 @@
 
 import base64
 import json
+import os
 import pathlib
 import shutil
 import subprocess
@@ -27,7 +28,11 @@ class Browser:
                 port = line.split()[-1].rstrip(".")
                 self.address = f"http://127.0.0.1:{port}/session"
                 break
-        flags = ["--headless=new", "--no-sandbox", "--disable-gpu", "--window-size=1280,2000"]
+        flags = ["--headless=new", "--disable-gpu", "--window-size=1280,2000", "--no-first-run",
+                 "--disable-background-networking", "--disable-component-update", "--disable-quic",
+                 "--disable-sync", "--host-resolver-rules=MAP * ~NOTFOUND"]
+        if os.geteuid() == 0:
+            flags.append("--no-sandbox")  # or Chromium refuses to start
         wanted = {"goog:chromeOptions": {"args": flags},
                   "goog:loggingPrefs": {"browser": "ALL", "performance": "ALL"}}
         made = self.ask("", {"capabilities": {"alwaysMatch": wanted}})

@@ -26,3 +26,5 @@ if(PARTITA_INSTALL)
     partita_add_packaging_test(find_package)
 endif()
 partita_add_packaging_test(add_subdirectory)
+
+partita_start_long_tests_first()

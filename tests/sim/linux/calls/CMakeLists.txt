@@ -47,3 +47,5 @@ list(TRANSFORM sources REPLACE "\\.cpp$" "")
 foreach(subject IN LISTS sources)
     partita_add_conformance_test(${subject} Simulated.test_${subject})
 endforeach()
+
+partita_start_long_tests_first()
