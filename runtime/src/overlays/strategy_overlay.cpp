@@ -35,7 +35,9 @@ void membership_strategy::hear_probe(node_id sender, const distance_probe& probe
     const std::int64_t now = now_.time_since_epoch().count();
     if (!probe.answered) return say(peer, distance_probe{probe.sent, probe.time, true});
     if (probe.time == 0) return say(peer, distance_probe{now, 1});
-    measured(peer, duration(now - probe.sent));
+    // Unsigned, because a corrupted message can have any time.
+    const auto elapsed = static_cast<std::uint64_t>(now) - static_cast<std::uint64_t>(probe.sent);
+    measured(peer, duration(static_cast<std::int64_t>(elapsed)));
 }
 
 void membership_strategy::connect(const peer_address& peer) {
