@@ -161,10 +161,10 @@ class Entrance:
 SUITE = "--list 'echo booking' --run './{{}}'"
 ENTRANCES = {
     "actors": Entrance(build_actors, "explore tickets {bounds}", 2000, "./tickets", has_gaps=False),
-    "cluster_file": Entrance(build_cluster, "explore a.cluster {bounds}", 60),
-    "template": Entrance(build_template, "explore a.cluster {bounds}", 100),
+    "cluster_file": Entrance(build_cluster, "explore a.cluster {bounds}", 150),
+    "template": Entrance(build_template, "explore a.cluster {bounds}", 300),
     "workload": Entrance(build_workload, "explore a.cluster {bounds}", 40),
-    "compose": Entrance(build_compose, "explore project.json {bounds}", 40),
+    "compose": Entrance(build_compose, "explore project.json {bounds}", 100),
     "command": Entrance(build_command, "explore {bounds} -- ./booking", 100),
     "suite": Entrance(build_command, f"test {{bounds}} {SUITE}", 100),
     "crash_test": Entrance(

@@ -1,4 +1,5 @@
 """Searches that get deeper, use several jobs, and continue each other."""
+import json
 import os
 import pathlib
 import shutil
@@ -42,6 +43,15 @@ class Chains(DepthCase):
             with self.subTest(stages):
                 self.report("explore", self.chain(stages, mark, pause), "--trials=400",
                             "--no-shrink", code=1)
+
+
+class LongSearches(DepthCase):
+    def test_trials_grow(self):
+        self.report("explore", self.chain(), "--kinds=kill,reset", "--trials=900",
+                    "--trial-log=log")
+        trials = map(json.loads, pathlib.Path("log").read_text().splitlines())
+        lengths = [len(it["schedule"]["steps"] + it["schedule"]["deviations"]) for it in trials]
+        self.assertGreater(max(lengths), 3 * max(lengths[:200]))
 
 
 class RaceInFault(DepthCase):

@@ -137,9 +137,10 @@ class Placing(DrawnCase):
         self.assertIn(int(operation.removeprefix("op add 1 size=")), range(19_990, 40_000))
 
     def test_a_report_counts_the_operations_and_the_shapes(self) -> None:
-        tested = self.report("explore", self.store("kv", "none"), "--trials=20")["tested"]
+        tested = self.report("explore", self.store("kv", "none"), "--trials=120")["tested"]
         self.assertEqual(set(tested["operations"]), {"delete", "get", "put"})
-        self.assertGreater(len(tested["shapes"]), 1)
+        self.assertLessEqual({"another world", "each sync", "work in a fault"},
+                             set(tested["shapes"]))
 
 
 class Commands(DrawnCase):

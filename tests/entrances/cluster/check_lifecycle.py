@@ -69,9 +69,8 @@ class Restarts(ImageCase):
                              "after b: a", *lines)
 
     def test_a_search_finds_a_server_that_does_not_come_back_and_a_policy_fixes_it(self):
-        trials = "--trials=20"
-        self.assertIn("b exited with code 1", self.text("explore", self.pair(), trials, code=1))
-        self.partita("explore", self.pair("restart b: always"), trials, "--corpus=other.db")
+        self.assertIn("b exited with code 1", self.text("explore", self.pair(), code=1))
+        self.partita("explore", self.pair("restart b: always"), "--trials=30", "--corpus=other.db")
 
     def test_the_pause_doubles(self):
         times = self.account(self.pair("restart b: on-failure"), "fault kill a", "sleep 5")

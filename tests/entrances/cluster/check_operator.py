@@ -107,10 +107,6 @@ class OperatorCase(ClusterCase):
         return self.report("explore", file, "--seed=1", f"--trials={trials}", "--no-save",
                            *options, code=code)
 
-    def control(self, file, failure):
-        """Searches a fixed system for a little longer than its bug needed."""
-        return self.search(file, trials=failure["trials"] + 3)
-
     def drawn(self, file, *options, trials=30):
         """The trials of a search, as their shapes and names_in()."""
         self.search(file, "--trial-log=trials.log", *options, trials=trials)
@@ -132,7 +128,7 @@ class AdminCommands(OperatorCase):
         report = self.search(self.replicas(self.COMPACT, flags="compacts-badly"), code=1)
         self.assertEqual(report["violation"]["property"], "history")
         self.assertIn("admin", names_in(report["schedule"]))
-        tested = self.control(self.replicas(self.COMPACT), report)["tested"]
+        tested = self.search(self.replicas(self.COMPACT))["tested"]
         self.assertGreater(tested["operated"]["admin compact"]["ok"], 0)
         self.assertEqual(sorted(tested["operations"]), ["add", "read"])
 
@@ -180,7 +176,7 @@ class Upgrades(OperatorCase):
         report = self.search(self.replicas(self.UPGRADE + " refuses-old-data"), code=1)
         self.assert_violates(report, "exits", "server exited")
         self.assertEqual(names_in(report["schedule"]), ["op", "upgrade"])
-        tested = self.control(self.replicas(self.UPGRADE), report)["tested"]
+        tested = self.search(self.replicas(self.UPGRADE))["tested"]
         self.assertEqual(list(tested["operated"]), ["upgrade"])
 
     def test_the_step_ends_at_once_when_the_new_version_exits(self):
@@ -271,7 +267,7 @@ class Membership(OperatorCase):
         self.assertEqual(report["violation"]["property"], "history")
         self.assertIn("replace", names_in(report["schedule"]))
         copy = f"post-join: --local {TOOL_COMMAND} copy ${{server}}"
-        self.assertGreater(self.control(self.replicas(*lines, copy, names="ab"), report)
+        self.assertGreater(self.search(self.replicas(*lines, copy, names="ab"))
                            ["tested"]["operated"]["replace"]["ok"], 0)
 
     def test_a_late_server_must_listen(self):
@@ -315,6 +311,12 @@ class Mistakes(OperatorCase):
 
 
 class ReplicatedSearch(OperatorCase):
+    def test_some_trial_has_only_calls_and_another_cuts_off_each_node(self):
+        trials = [names for _, names in self.drawn(self.idle_servers(), trials=12)]
+        self.assertIn({"op"}, map(set, trials))
+        cuts = [it.count("partition") + it.count("one_way") for it in trials]
+        self.assertGreaterEqual(max(cuts), 3)
+
     def test_it_stops_all_nodes_unless_that_is_forbidden(self):
         kinds = "faults: kill"
         for lines, options, count in [([kinds], [], 1), ([kinds + ", at most 2"], [], 0),
@@ -348,7 +350,8 @@ class ReplicatedSearch(OperatorCase):
         for line, waits in [("faults: kill, at most 1", True), ("faults: kill", False)]:
             with self.subTest(line):
                 trials = self.drawn(self.slow_replicas(line), trials=5)
-                self.assertEqual(any("ready" in names for _, names in trials), waits)
+                gaps = [it for _, names in trials for it in " ".join(names).split("kill")[1:-1]]
+                self.assertEqual({"ready" in it for it in gaps}, {waits})
 
     def test_the_commands_of_a_cold_start_follow_only_a_full_stop(self):
         file = self.replicas(f"cold-start b: {REPLICA_COMMAND} cold",
@@ -416,7 +419,7 @@ for it in map(json.loads, sys.stdin): print(json.dumps({'value': call(it)}), flu
         self.assertEqual(report["violation"]["property"], "history")
         self.steps(file, "op add 1", "op add 2 client=2")
         self.steps(file, "op add 1", "op add 2 client=2 process=2", code=1)
-        self.control(self.commands("flock lock"), report)
+        self.search(self.commands("flock lock"))
 
     def test_a_search_finds_a_missing_lock_between_adapters_and_the_fix_holds(self):
         self.search(self.adapter(""), trials=10)

@@ -333,11 +333,9 @@ class Refusals(CrashCase):
 
 class Stores(CrashCase):
     def sqlite(self, journal: str, synchronous: str, code: int) -> dict[str, Any]:
-        # Each commit begins a new journal, but they all share one log.
-        rows = (1, 2, 3) if journal == "WAL" else (1,)
         pathlib.Path("work.sql").write_text(
             f"PRAGMA synchronous={synchronous};\n"
-            + "".join(f"INSERT INTO t VALUES ({it});\n.print {it}\n" for it in rows))
+            + "".join(f"INSERT INTO t VALUES ({it});\n.print {it}\n" for it in (1, 2)))
         check = ('test "$(sqlite3 db "PRAGMA integrity_check" '
                  '"SELECT count(*) >= $(wc -l) FROM t")" = "ok\n1"')
         setup = f"sqlite3 db 'PRAGMA journal_mode={journal}' 'CREATE TABLE t (n PRIMARY KEY)'"

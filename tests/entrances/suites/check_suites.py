@@ -379,7 +379,7 @@ func TestB(t *testing.T) { if runs++; runs > 1 { t.Fail() } }""")
 class Pytest(SuiteCase):
     def test_faults_begin_after_the_fixtures(self):
         write("tests/test_shop.py", PYTHON_TESTS)
-        tests = self.search("--", "python3", "-m", "pytest", "tests", code=1, trials=60)
+        tests = self.search("--", "python3", "-m", "pytest", "tests", code=1, trials=120)
         self.assert_statuses(tests, {"tests/test_shop.py::" + name: status for name, status in {
             "test_start": "flaky", "test_word[a b]": "stable", "test_word[<&>]": "stable",
             "test_skip": "skipped"}.items()})
@@ -432,7 +432,7 @@ class Together(SuiteCase):
                 self.assertEqual(native.returncode, 1)
 
     def test_parallel_tests_fail_together_and_their_fix_is_confirmed(self):
-        tests = self.go(PARALLEL_TESTS % "t.Parallel()", code=1, trials=150)
+        tests = self.go(PARALLEL_TESTS % "t.Parallel()", code=1, trials=300)
         [(name, (status, condition))] = self.conditions(tests).items()
         self.assertEqual(status, "flaky")
         self.assertRegex(condition, "^Test(North and TestSouth|South and TestNorth) fail together")

@@ -15,7 +15,6 @@ from cluster_case import ClusterCase, write
 LOG = os.path.abspath(sys.argv.pop(1))
 INTERFACES = ("aio", "uring", "uring-buffered")
 FIXES = [(it, "waits") for it in INTERFACES] + [("uring", "linked"), ("uring-buffered", "linked")]
-TRIALS = "--trials=20"  # for the bug, and so enough for its fixes
 HAS_RING = "ctypes.CDLL(None).syscall(425, 8, ctypes.create_string_buffer(120)) >= 0"
 # Writes eight blocks with one io_submit, and prints the order of their completions.
 BATCH = """import mmap, struct
@@ -47,7 +46,7 @@ class PlantedBug(LogCase):
     def test_a_default_search_finds_a_sync_that_overtakes_its_write(self) -> None:
         for interface in INTERFACES:
             with self.subTest(interface):
-                text = self.text("explore", self.store(interface, "together"), TRIALS, code=1)
+                text = self.text("explore", self.store(interface, "together"), code=1)
                 self.assertIn("lost element", text)
                 self.assertIn("crash ", text)
 
@@ -87,7 +86,7 @@ class PlantedBug(LogCase):
                 self.assertNotIn("holds in all", text)
                 self.assertIn("times at which asynchronous operations complete", text)
                 self.assertIn("verdict: holds",
-                              self.text("explore", self.store(interface, order), TRIALS))
+                              self.text("explore", self.store(interface, order), "--trials=30"))
 
 
 class Sites(LogCase):
