@@ -47,10 +47,12 @@ def changes_since(base: str) -> dict[str, str]:
     return former
 
 
-def includes_only_in(text: str, other: str) -> set[str]:
-    """A header that has moved to another folder is the same header."""
-    names = {Path(it).name for it in INCLUDE.findall(other)}
-    return {it for it in INCLUDE.findall(text) if Path(it).name not in names}
+def dropped_headers(tree: Tree, name: str, former_text: str) -> set[str]:
+    """A spelling that names no file now, next to one with its last part, has only moved."""
+    current = set(tree.included[name])
+    file_names = {Path(it).name for it in current if it in tree.texts}
+    headers = {tree.resolve(name, it) for it in INCLUDE.findall(former_text)} - current
+    return {it for it in headers if it in tree.texts or Path(it).name not in file_names}
 
 
 def has_same_code(text: str, other: str) -> bool:
@@ -59,14 +61,14 @@ def has_same_code(text: str, other: str) -> bool:
 
 def files_at_risk(tree: Tree, former: dict[str, str]) -> set[str]:
     changed = {name for name, text in former.items()
-               if not text or includes_only_in(text, tree.texts[name])
+               if not text or dropped_headers(tree, name, text)
                or not has_same_code(text, tree.texts[name])}
     selected = set(changed)
     for header in (it for it in changed if it.endswith(".hpp")):
         text = tree.texts[header]
-        dropped = {tree.resolve(header, it) for it in includes_only_in(former[header], text)}
+        dropped = dropped_headers(tree, header, former[header])
         # What has moved to a header that it now includes is not lost.
-        for added in includes_only_in(text, former[header]):
+        for added in set(INCLUDE.findall(text)) - set(INCLUDE.findall(former[header])):
             text += tree.texts.get(tree.resolve(header, added), "")
         lost_names = names_in(former[header]) - names_in(text)
         lost_names |= types_in(former[header]) - types_in(text)
@@ -91,7 +93,7 @@ def main() -> int:
 
     def compiles(name: str) -> bool:
         flags = tidy.command_for(Path.cwd() / name, commands, build).flags
-        stamp = stamp_of(name, tree, ("alone", flags), Path(sys.argv[3]))
+        stamp = stamp_of(name, tree, (Path(__file__).read_text(), flags), Path(sys.argv[3]))
         if stamp.exists():
             return True
         result = subprocess.run(

@@ -91,6 +91,13 @@ class CompileAlone(unittest.TestCase):
                                 "e.cpp": FILES["e.cpp"].partition("\n")[2]})
         self.assertEqual(failed, {"e.cpp"})
 
+    def test_another_header_of_the_same_name_is_no_move(self):
+        os.mkdir("other")
+        failed, _ = self.after({"other/shape.hpp": ONCE,
+                                "c.cpp": FILES["c.cpp"] + '#include "shape.hpp"\n',
+                                "e.cpp": FILES["e.cpp"].replace('"shape', '"other/shape')})
+        self.assertEqual(failed, {"e.cpp"})
+
     def test_a_move_selects_nothing(self):
         os.mkdir("moved")
         git("mv", "shape.hpp", "moved")
