@@ -23,8 +23,14 @@ endif()
 option(PARTITA_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(PARTITA_EXAMPLES "Build the examples" ${PROJECT_IS_TOP_LEVEL})
 option(PARTITA_INSTALL "Make the install rules and the CMake package" ${PROJECT_IS_TOP_LEVEL})
-# Off for users: each new compiler has new warnings.
-option(PARTITA_WERROR "Turn warnings on, and into errors" OFF)
+# Each compiler has other warnings, so they are on only where CI has shown that there are none.
+set(partita_toolchain ${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}
+                      ${CMAKE_CXX_LIBRARY_ARCHITECTURE} ${CMAKE_CXX_FLAGS})
+set(partita_is_as_in_ci OFF)
+if(PARTITA_WARNINGS_AS_IN_CI AND partita_toolchain STREQUAL "GNU;12.2.0;x86_64-linux-gnu")
+    set(partita_is_as_in_ci ON)
+endif()
+option(PARTITA_WERROR "Turn warnings on, and into errors" ${partita_is_as_in_ci})
 option(PARTITA_HEADER_CHECKS "Compile each public header alone" ${PARTITA_TESTS})
 option(PARTITA_BENCHMARKS "Build the benchmarks" OFF)
 option(PARTITA_BENCHMARK_PEERS "Build the peers that the benchmarks compare with" OFF)
