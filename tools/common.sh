@@ -121,7 +121,7 @@ unit_folders() {
     sed -nE 's/^partita_add_unit_tests\(([^ ]+) .*/\1/p' "$root/tests/CMakeLists.txt"
 }
 
-# slow_tests GROUPS: one regular expression for the tests of the groups of tests/slow.txt that match.
+# slow_tests GROUPS: one regular expression for the tests of these groups of tests/slow.txt.
 slow_tests() {
     sed -nE "s/^($1) //p" "$root/tests/slow.txt" | paste -sd '|'
 }
