@@ -131,7 +131,7 @@ def check_applications(pages: Pages) -> None:
         if not line.startswith(" ") and not needs_program:
             check_against_trace(pages, examples[line.split()[0]])
         if line.startswith("maelstrom-txn-list-append"):
-            node = SCENARIOS.parent / "maelstrom/nodes/stored.py"
+            node = SCENARIOS.parent / "entrances/maelstrom/nodes/stored.py"
             check_against_trace(pages, f"app {line.split()[0]} bin={node} args=txn,lww-kv")
 
 
