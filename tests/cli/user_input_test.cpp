@@ -197,7 +197,7 @@ TEST_F(user_input, files_are_read_in_any_common_encoding) {
 }
 
 TEST_F(user_input, a_history_beyond_the_memory_bound_is_inconclusive) {
-    if (std::string_view(program).find("san/") != std::string_view::npos)
+    if (std::getenv("ASAN_OPTIONS") != nullptr || std::getenv("TSAN_OPTIONS") != nullptr)
         GTEST_SKIP() << "sanitizers replace the allocator";
     std::string history;
     for (int each = 0; each < 50'000; ++each)
