@@ -6,6 +6,7 @@ import contextlib
 import json
 import os
 import re
+import shlex
 import shutil
 import socket
 import sqlite3
@@ -58,6 +59,10 @@ class ReleaseCase(Case):
         self.assertTrue(names, pattern)
         return names
 
+    def assert_replays(self, *words):
+        self.assertRegex(self.partita("replay", *words, "--json", code=1),
+                         '"replay":"(exact|repaired)"')
+
     def assert_reproduces(self, corpus):
         ids = stored_ids(corpus)
         self.assertTrue(ids)
@@ -65,8 +70,7 @@ class ReleaseCase(Case):
         for each in sorted(ids):
             with self.subTest(each):
                 self.assertIn(each, listed)
-                report = self.partita("replay", each, f"--corpus={corpus}", "--json", code=1)
-                self.assertRegex(report, '"replay":"(exact|repaired)"')
+                self.assert_replays(each, f"--corpus={corpus}")
 
     def test_commands_have_its_flags(self):
         for command, flags in json.loads(Path("flags.json").read_text()).items():
@@ -82,7 +86,7 @@ class ReleaseCase(Case):
             missing = set(keys)
             with self.subTest(command):
                 for line in dict.fromkeys([command, *others]):
-                    result = subprocess.run([PARTITA, *line.split()], stdout=subprocess.PIPE)
+                    result = subprocess.run([PARTITA, *shlex.split(line)], stdout=subprocess.PIPE)
                     missing -= set(keys_in(json.loads(result.stdout)))
                     if not missing:
                         break
@@ -93,7 +97,7 @@ class ReleaseCase(Case):
         self.assert_reproduces("nightly.db")
         for name in self.files("exported/*"):
             with self.subTest(name):
-                self.partita("replay", name, code=1)
+                self.assert_replays(name)
 
     def test_its_shards_merge(self):
         self.partita("campaign", "merge", *self.files("nightly-*.db"), "--out=all.db")
@@ -155,6 +159,11 @@ class Release04(ProgramsCase):
 
 class Release05(ProgramsCase):
     release = "0.5"
+
+    def test_commands_have_its_exit_codes(self):
+        for command, code in json.loads(Path("exit-codes.json").read_text()).items():
+            with self.subTest(command):
+                self.partita(*shlex.split(command), code=code)
 
 
 class Releases(Case):
