@@ -21,7 +21,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import tidy
-from sources import INCLUDE, PATTERNS, Tree, git, read_checkout, stamp_of
+from sources import INCLUDE, PATTERNS, Tree, git, is_current, read_checkout, stamp_of
 
 NOT_CODE = re.compile(r'(?:#include|//)[^\n]*|/\*.*?\*/|"(?:\\.|[^"\\\n])*"', re.DOTALL)
 DEFINED_TYPE = re.compile(r"\b(?:struct|class|union|enum)\s+(?:\[\[\w+\]\]\s+)?(\w+)[^;(){]*\{")
@@ -99,10 +99,10 @@ def main() -> int:
         result = subprocess.run(
             ["clang++", *flags, "-fsyntax-only", "-w", "-x", "c++", name],
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace")
-        if result.returncode == 0:
-            stamp.touch()
-        else:
+        if result.returncode != 0:
             print(f"{name} does not compile alone:\n{result.stdout}", end="", flush=True)
+        elif is_current(tree):
+            stamp.touch()
         return result.returncode == 0
 
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:

@@ -8,7 +8,7 @@ import subprocess
 from pathlib import Path
 
 PATTERNS = ("*.cpp", "*.hpp")
-INCLUDE = re.compile(r'^\s*#\s*include\s*[<"](?:\.\./)*([^>"]+)[>"]', re.MULTILINE)
+INCLUDE = re.compile(r'^\s*#\s*include\s*[<"](?:\.\.?/)*([^>"]+)[>"]', re.MULTILINE)
 
 
 def git(*arguments: str) -> str:
@@ -49,6 +49,12 @@ def read_checkout() -> Tree:
     listed = git("ls-files", "--cached", "--others", "--exclude-standard", *PATTERNS)
     return Tree({it: Path(it).read_text(errors="replace")
                  for it in listed.splitlines() if Path(it).exists()})
+
+
+def is_current(tree: Tree) -> bool:
+    """After an edit, a check may have read another text than its stamp stands for."""
+    return all(Path(name).exists() and Path(name).read_text(errors="replace") == text
+               for name, text in tree.texts.items())
 
 
 def stamp_of(name: str, tree: Tree, settings: object, passes: Path) -> Path:

@@ -21,7 +21,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
-from sources import PATTERNS, git, read_checkout, stamp_of
+from sources import PATTERNS, git, is_current, read_checkout, stamp_of
 
 # The files of this commit are older than the checks. Only their changed lines are checked, and
 # without the static analyzer, which would spend its time on their other functions.
@@ -91,13 +91,16 @@ def changed_lines(base: str) -> dict[str, list[tuple[int, int]]]:
     changes: dict[str, list[tuple[int, int]]] = {}
     name = ""
     pending: list[tuple[int, int]] = []  # the current change, until one of its lines has code
-    for line in git("diff", "-M", "-U0", "--no-prefix", base, "--", *PATTERNS).split("\n"):
-        if line.startswith("+++ "):
+    options = ("-M", "-U0", "--no-prefix", "--diff-filter=d")
+    for line in git("diff", *options, base, "--", *PATTERNS).split("\n"):
+        if line.startswith("diff "):
+            pending = []
+        elif line.startswith("+++ "):
             name = line.removeprefix("+++ ").rstrip("\t")
         elif hunk := re.match(r"@@ \S+ \+(\d+),?(\d*) @@", line):
-            first = int(hunk[1])
-            pending = [(first, first + int(hunk[2] or 1) - 1)]
-        elif pending and line.startswith("+") and not re.match(MOVED_LINES, line[1:]):
+            first = max(int(hunk[1]), 1)  # for a deletion, the line before it
+            pending = [(first, first + max(int(hunk[2] or 1) - 1, 0))]
+        elif pending and line.startswith(("+", "-")) and not re.match(MOVED_LINES, line[1:]):
             changes.setdefault(name, []).append(pending.pop())
     return changes
 
@@ -186,7 +189,7 @@ def main() -> int:
 
     def check_and_remember(index: int, batch: list[File]) -> bool:
         has_passed = check(batch, headers, build / "batches" / str(index))
-        if has_passed:
+        if has_passed and is_current(tree):
             for file in batch:
                 stamps[file.path].touch()
         return has_passed

@@ -69,6 +69,12 @@ class Tidy(unittest.TestCase):
                      "user.cpp": '#include "half.hpp"\ndouble use() { return half(3); }\n'})
         self.assertEqual(self.findings(), {"half.hpp"})
 
+    def test_a_deletion_is_a_change(self):
+        text = "int read(int* p) {\n if (p == nullptr) {\n return 0;\n }\n return *p;\n}\n"
+        self.commit({"new.cpp": text})
+        self.commit({"new.cpp": text.replace(" return 0;\n", "")})
+        self.assertEqual(tidy.changed_lines("HEAD~"), {"new.cpp": [(2, 2)]})
+
     def test_another_checkout_knows_what_has_passed(self):
         self.commit({"new.cpp": CLEAN})
         self.assertEqual(self.findings(), set())
