@@ -112,6 +112,8 @@ def run(search: Search) -> Result:
         return Result("error", remark=process.stderr.strip())
     if report.get("interrupted"):
         return Result("error", remark="interrupted")
+    if report.get("verdict") == "holds" and (process.returncode != 0 or not report["trials"]):
+        return Result("error", remark=f"exit code {process.returncode}, {report['trials']} trials")
     return result_in(report)
 
 

@@ -7,6 +7,9 @@ set_tests_properties(style.holds_in_the_whole_tree style.rules_find_what_they_ba
 add_test(NAME style.folders_are_layers_and_build_their_own_sources
          COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/check_folders.py
                  ${PROJECT_BINARY_DIR})
+add_test(NAME style.each_class_of_a_script_is_a_test
+         COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/check_classes.py
+                 ${PROJECT_BINARY_DIR})
 add_test(NAME style.lint_finds_planted_mistakes
          COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/check_tidy.py)
 add_test(NAME style.lint_finds_sources_that_need_their_neighbours

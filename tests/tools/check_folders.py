@@ -64,6 +64,10 @@ class Checkout(unittest.TestCase):
         self.assertIn(("engine/drawing", "engine/drawing/src/explore.cpp"), compiled)
         self.assertEqual(foreign_sources(compiled, self.tree), [])
 
+    def test_no_library_takes_the_objects_of_another(self):
+        self.assertEqual([it for folder in PRODUCT for it in (ROOT / folder).rglob("CMakeLists.txt")
+                          if "TARGET_OBJECTS" in it.read_text()], [])
+
     def test_each_folder_that_is_built_is_a_layer(self):
         self.assertLessEqual({top_of(folder) for folder, _ in compiled_sources()}, set(LAYERS))
 
