@@ -103,8 +103,8 @@ function(partita_set_build_options target)
     set_target_properties(${target} PROPERTIES CXX_EXTENSIONS OFF POSITION_INDEPENDENT_CODE ON)
     target_compile_features(${target} PRIVATE cxx_std_20)
     target_compile_options(${target} PRIVATE -ffp-contract=off)
-    # A source that names a fault or an excuse includes their list itself; see kind_type.hpp.
-    target_compile_definitions(${target} PRIVATE PARTITA_EXPLICIT_LISTS)
+    # Leaves out of common headers what changes with each new fault or excuse.
+    target_compile_definitions(${target} PRIVATE PARTITA_EXPLICIT_INCLUDES)
     # A quarter of a trial is short calls of the C library. This saves each of them a jump.
     target_compile_options(${target} PRIVATE -fno-plt)
     # Without this, g++ inlines no exported function into position-independent code.

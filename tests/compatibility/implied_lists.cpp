@@ -4,3 +4,8 @@
 
 static_assert(partita::fault_kinds > static_cast<std::size_t>(partita::fault_kind::hang));
 static_assert(partita::excuse::disk_exit != partita::excuse::baseline);
+
+// And this one included the nemesis.
+#include <partita/trials/run.hpp>
+
+static_assert(sizeof(partita::nemesis) > sizeof(partita::program_faults));

@@ -1,3 +1,4 @@
+#include <partita/faults/active_faults.hpp>
 #include <partita/faults/kind.hpp>
 #include <partita/schedules/excuses.hpp>
 #include <partita/trials/explore.hpp>

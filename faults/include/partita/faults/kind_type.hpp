@@ -27,6 +27,6 @@ inline constexpr std::size_t fault_kinds_max = 64;
 }  // namespace partita
 
 // Programs of users get the list with any header that has the type.
-#ifndef PARTITA_EXPLICIT_LISTS
+#ifndef PARTITA_EXPLICIT_INCLUDES
 #include <partita/faults/kind.hpp>
 #endif

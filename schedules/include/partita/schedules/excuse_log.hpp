@@ -114,6 +114,6 @@ struct excuse_counts {
 }  // namespace partita
 
 // Programs of users get the list with any header that has the type.
-#ifndef PARTITA_EXPLICIT_LISTS
+#ifndef PARTITA_EXPLICIT_INCLUDES
 #include <partita/schedules/excuses.hpp>
 #endif

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include <partita/faults/nemesis.hpp>
+#include <partita/faults/fault_row.hpp>
 #include <partita/faults/plan.hpp>
 #include <partita/runtime/running_node.hpp>
 #include <partita/schedules/runner.hpp>
@@ -17,6 +17,11 @@
 #include <partita/sim/workspace.hpp>
 #include <partita/trials/application.hpp>
 #include <partita/trials/history.hpp>
+
+// Programs of users may rely on this. Ours would all be compiled again for each new fault.
+#ifndef PARTITA_EXPLICIT_INCLUDES
+#include <partita/faults/nemesis.hpp>
+#endif
 
 namespace partita {
 
