@@ -98,7 +98,7 @@ def changed_lines(base: str) -> dict[str, list[tuple[int, int]]]:
         elif line.startswith("+++ "):
             name = line.removeprefix("+++ ").rstrip("\t")
         elif hunk := re.match(r"@@ \S+ \+(\d+),?(\d*) @@", line):
-            first = max(int(hunk[1]), 1)  # for a deletion, the line before it
+            first = int(hunk[1]) + (hunk[2] == "0")  # for a deletion, the line after it
             pending = [(first, first + max(int(hunk[2] or 1) - 1, 0))]
         elif pending and line.startswith(("+", "-")) and not re.match(MOVED_LINES, line[1:]):
             changes.setdefault(name, []).append(pending.pop())

@@ -14,7 +14,7 @@ problems = []
 for script in sorted(TESTS.rglob("check_*.py")):
     text = script.read_text()
     # The tests of deploy/ depend on the options of the build.
-    if "\nimport unittest\n" not in text or script.parent.name == "deploy":
+    if not re.search(r"^(import|from) unittest", text, re.M) or script.parent.name == "deploy":
         continue
     own = [it for it in commands if f'{script.relative_to(TESTS)}"' in it]
     classes = [it for it in ast.parse(text).body if isinstance(it, ast.ClassDef) and it.bases]

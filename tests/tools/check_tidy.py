@@ -73,7 +73,7 @@ class Tidy(unittest.TestCase):
         text = "int read(int* p) {\n if (p == nullptr) {\n return 0;\n }\n return *p;\n}\n"
         self.commit({"new.cpp": text})
         self.commit({"new.cpp": text.replace(" return 0;\n", "")})
-        self.assertEqual(tidy.changed_lines("HEAD~"), {"new.cpp": [(2, 2)]})
+        self.assertEqual(tidy.changed_lines("HEAD~"), {"new.cpp": [(3, 3)]})
 
     def test_another_checkout_knows_what_has_passed(self):
         self.commit({"new.cpp": CLEAN})

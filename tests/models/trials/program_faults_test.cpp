@@ -5,7 +5,6 @@
 #include <list>
 
 #include <partita/faults/kind.hpp>
-#include <partita/faults/program_faults.hpp>
 #include <partita/partita.hpp>
 #include <partita/runtime/machine_port.hpp>
 #include <partita/schedules/search.hpp>

@@ -8,7 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include <partita/faults/active_faults.hpp>
 #include <partita/faults/kind.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/schedules/search.hpp>
