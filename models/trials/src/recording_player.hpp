@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include <partita/faults/nemesis.hpp>
 #include <partita/runtime/context.hpp>
 #include <partita/runtime/overlay_change.hpp>
 #include <partita/sim/world.hpp>
