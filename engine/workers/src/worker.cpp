@@ -175,7 +175,8 @@ bool worker::overdue(std::chrono::milliseconds watchdog) {
     const auto elapsed = std::min<std::chrono::steady_clock::duration>(now - seen_at_, longest);
     seen_at_ = now;
     const std::uint64_t beats = pulse_->beats.load(std::memory_order_acquire);
-    stalled_ = beats == beats_seen_ ? stalled_ + elapsed : std::chrono::steady_clock::duration{0};
+    const bool is_stalled = beats == beats_seen_ && beats < partita::detail::unwatched_scope::unit;
+    stalled_ = is_stalled ? stalled_ + elapsed : std::chrono::steady_clock::duration{0};
     beats_seen_ = beats;
     return stalled_ >= watchdog;
 }

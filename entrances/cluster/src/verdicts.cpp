@@ -8,6 +8,7 @@
 #include <partita/runtime/node.hpp>
 #include <partita/sim/link_model.hpp>
 #include <partita/text/list.hpp>
+#include <partita/text/progress.hpp>
 #include <partita/trials/account.hpp>
 #include <partita/trials/clients.hpp>
 #include <partita/trials/host_names.hpp>
@@ -152,6 +153,7 @@ property history_property(const std::shared_ptr<const cluster_file>& file, const
                           const std::string& name) {
     return {
         name, "what the clients print passes the file's check", [=](const evidence& facts) {
+            const unwatched_scope unwatched;
             // A name selects the assertion that has it too.
             if (const auto assertion = one_assertion(name, hosts)) {
                 if (auto failure = assertion->check(facts)) return failure;
@@ -236,6 +238,7 @@ std::optional<violation> excuse_failure(const cluster_layout& cluster, const nam
 
 std::optional<violation> incomplete_trial(const cluster_layout& cluster, const evidence& facts,
                                           bool is_disturbed) {
+    const unwatched_scope unwatched;
     if (const auto failure = recovery_failure_in(facts.trace)) {
         return violation{is_disturbed ? "bounds" : std::string(workload_property), failure->kind,
                          failure->explanation};

@@ -1,3 +1,4 @@
+#include <partita/text/progress.hpp>
 #include <partita/workloads/review.hpp>
 
 #include <algorithm>
@@ -98,6 +99,7 @@ objection blind_reads(const std::string& results) {
 
 std::optional<objection> review(const workload& row, const std::vector<ended_call>& calls,
                                 bool has_other_clients) {
+    const detail::unwatched_scope unwatched;
     if (auto result = has_other_clients ? std::nullopt : review_of_reads(row, calls)) return result;
     return broken_function(calls);
 }

@@ -7,6 +7,8 @@
 #include <span>
 #include <tuple>
 
+#include <partita/text/progress.hpp>
+
 namespace partita::detail {
 namespace {
 
@@ -276,6 +278,7 @@ search_end linear_search::run(std::uint64_t steps, std::size_t bytes_max) {
     }
     while (!frames_.empty() || !first_states_.empty()) {
         if (steps_ >= last) return search_end::running;
+        count_progress();  // the model may be the user's, so each of its steps is watched
         if (frames_.empty()) {
             if (const search_end end = enter_first_state(); end != search_end::running) return end;
             continue;

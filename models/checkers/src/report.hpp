@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <partita/checkers/check.hpp>
+#include <partita/text/progress.hpp>
 
 namespace partita::detail {
 
@@ -38,6 +39,7 @@ class step_meter {
     std::uint64_t steps_ = 0;
     std::uint64_t bytes_ = 0;
     bool no_memory_ = false;
+    unwatched_scope unwatched_;  // the bounds take the place of the watchdog
 };
 
 [[nodiscard]] check_outcome holds(const step_meter&);

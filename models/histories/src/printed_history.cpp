@@ -1,3 +1,4 @@
+#include <partita/text/progress.hpp>
 #include <partita/trials/printed_history.hpp>
 
 #include <algorithm>
@@ -52,6 +53,7 @@ result<client_history> printed_history(const trace& log, const name_map& hosts,
                                        const std::vector<node_id>& clients) {
     constexpr std::size_t quoted_bytes_max = 200;
     constexpr std::string_view source = "output of the clients";
+    const detail::unwatched_scope unwatched;
     const std::vector<client_line> lines = client_lines(log, clients);
     std::string text;
     for (const client_line& each : lines) text += each.text + "\n";
@@ -69,6 +71,7 @@ result<client_history> printed_history(const trace& log, const name_map& hosts,
 
 std::vector<function_outcomes> printed_operations(const trace& log) {
     if (log.notes<history_check>().empty()) return {};
+    const detail::unwatched_scope unwatched;
     std::vector<function_outcomes> counts;
     for (function_count& each : count_operations(printed_history(log).value_or(client_history{})))
         counts.push_back({std::move(each.function), each.ok, each.failed, each.unknown});

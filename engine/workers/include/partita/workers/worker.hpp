@@ -13,6 +13,7 @@
 #include <tl/expected.hpp>
 
 #include <partita/schedules/trial.hpp>
+#include <partita/text/progress.hpp>
 #include <partita/workers/frame.hpp>
 #include <partita/workers/pipe.hpp>
 
@@ -29,7 +30,10 @@ struct heartbeat {
     void begin(std::uint64_t number) {
         trial.store(number, std::memory_order_relaxed);
         busy.store(true, std::memory_order_relaxed);
-        beats.fetch_add(1, std::memory_order_release);
+        // A fork of the worker may have ended within a check.
+        beats.store(
+            beats.load(std::memory_order_relaxed) % partita::detail::unwatched_scope::unit + 1,
+            std::memory_order_release);
     }
     void end() {
         busy.store(false, std::memory_order_relaxed);
