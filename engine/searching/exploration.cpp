@@ -1,9 +1,11 @@
 #include <engine/searching/exploration.hpp>
 
+#include <algorithm>
 #include <utility>
 
 #include <engine/searching/acting_faults.hpp>
 #include <partita/schedules/excuses.hpp>
+#include <partita/trials/violation_kinds.hpp>
 #include <partita/workers/interruptions.hpp>
 
 namespace partita::engine {
@@ -97,6 +99,19 @@ class random_trials final : public trial_source {
         if (outcome.interrupted) return;
         outcome.left_out.emplace_back(
             "the rest of the trials that were running when the budget ended");
+        const std::optional<cut_trial>& cut = loop.workers().cut();
+        if (!cut) return;
+        const bool is_suspect = has_outrun_others(*cut);
+        if (!is_suspect && outcome.excuses.grant(excuse::cut_trial, cut->schedule)) return;
+        trial_report report;
+        report.verdict = verdict::inconclusive;
+        report.violation = bound_violation(
+            "trial did not end",
+            is_suspect ? "when the budget ended, this trial had run far longer than any other, so "
+                         "it may be in a livelock"
+                       : "the budget ended during this trial");
+        ++outcome.trials;
+        if (++outcome.inconclusive == 1) outcome.first_inconclusive.emplace(cut->schedule, report);
     }
 
     /// The budget can end between a survey that fails and the ordinary trial that decides about it.
@@ -129,6 +144,20 @@ class random_trials final : public trial_source {
 };
 
 }  // namespace
+
+bool has_outrun_others(const cut_trial& trial) {
+    using seconds = std::chrono::duration<double>;
+    constexpr double factor = 10;
+    constexpr seconds real_time_min(0.5);  // a busy computer can hold any trial up for a moment
+    if (trial.earlier_real_time == duration{0}) return false;
+    seconds waits{0};
+    for (const step& each : trial.schedule.steps) {
+        if (const auto* const wait = std::get_if<wait_step>(&each)) waits += wait->duration;
+    }
+    const double length = std::max(1.0, waits / std::max(trial.earlier_virtual_time, duration{1}));
+    return trial.real_time >=
+           std::max<seconds>(real_time_min, factor * length * trial.earlier_real_time);
+}
 
 exploration search_at_random(const search_request& request, const random_options& options) {
     random_trials source(options);

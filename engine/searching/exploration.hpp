@@ -28,6 +28,10 @@ struct random_options {
     std::chrono::nanoseconds checkpoint_interval = std::chrono::minutes(1);
 };
 
+/// Whether the trial has taken so much longer than all others that it may never have ended. One
+/// whose steps wait for longer than those trials have lasted gets more time in proportion.
+[[nodiscard]] bool has_outrun_others(const cut_trial&);
+
 /// search() with that source.
 [[nodiscard]] exploration search_at_random(const search_request&, const random_options&);
 

@@ -73,6 +73,7 @@ constexpr std::array all_excuses{
                "leave out --skip-known, or --continue in a campaign"},
     excuse_row{excuse::drawn_wait, "drawn-wait",
                "a long wait or workload that the search had drawn reached a bound", ""},
+    excuse_row{excuse::cut_trial, "cut-trial", "the budget ended before the verdict", ""},
     excuse_row{excuse::test_alone, "test-alone",
                "a test did not pass alone, so its calls had their faults among all tests", ""},
     excuse_row{excuse::no_success, "no-success",

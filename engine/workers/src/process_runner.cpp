@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <deque>
 #include <map>
@@ -61,6 +62,7 @@ struct process_runner::pool {
 
     void run(std::span<const trial_request> requests, std::size_t window, const sink& done) {
         if (leak_) return;
+        wait_start_ = std::chrono::steady_clock::now();
         if (requests.size() == 1 && is_for_queue(requests.front()))
             return run_single(requests.front(), done);
         window_ = window;
@@ -73,7 +75,7 @@ struct process_runner::pool {
         idle_deaths_ = 0;
         try {
             while (delivered_ < requests_.size()) {
-                throw_if_stopped();
+                throw_if_stopped(oldest_running());
                 dispatch();
                 if (!any_outstanding()) break;  // dispatch has stopped at a leak
                 workers_.wait();
@@ -118,6 +120,10 @@ struct process_runner::pool {
     std::optional<nondeterminism> leak_;
     std::uint64_t casualties_ = 0;
     std::chrono::steady_clock::time_point deadline_;
+    std::chrono::steady_clock::time_point wait_start_;         ///< for the next report
+    std::array<std::chrono::nanoseconds, 2> longest_waits_{};  ///< for ordinary trials and surveys
+    std::chrono::nanoseconds longest_virtual_time_{0};
+    std::optional<cut_trial> cut_;
     twin_check twin_;
     bool is_twin_expected_ = false;
 
@@ -143,9 +149,38 @@ struct process_runner::pool {
         return partita::detail::system_of(application_).budgets;
     }
 
-    void throw_if_stopped() const {
+    // ---- the deadline ----
+
+    void throw_if_stopped(const trial_request& awaited) {
         if (interruptions::came() != 0) throw interrupted();
-        if (std::chrono::steady_clock::now() >= deadline_) throw interrupted("out of time");
+        const auto now = std::chrono::steady_clock::now();
+        if (now < deadline_) return;
+        if (wait_start_ < deadline_) {
+            cut_ = {.schedule = local_.describe(awaited),
+                    .real_time = now - wait_start_,
+                    .earlier_real_time = longest_waits_.at(is_survey(awaited.what) ? 1 : 0),
+                    .earlier_virtual_time = longest_virtual_time_};
+        }
+        throw interrupted("out of time");
+    }
+
+    /// A worker reports a chunk at once, so it may be beyond the first trial without a report.
+    [[nodiscard]] const trial_request& oldest_running() const {
+        for (const worker_slot& each : slots_) {
+            if (each.outstanding.empty() || !each.outstanding.front().contains(delivered_))
+                continue;
+            const std::size_t index = each.process->pulse().trial.load() - 1 - first_number_;
+            if (each.outstanding.front().contains(index)) return requests_[index];
+        }
+        return requests_[delivered_];
+    }
+
+    void measure_wait(const trial_request& request, const trial_report& report) {
+        if (deadline_ == std::chrono::steady_clock::time_point::max()) return;
+        const auto now = std::chrono::steady_clock::now();
+        std::chrono::nanoseconds& longest = longest_waits_.at(is_survey(request.what) ? 1 : 0);
+        longest = std::max(longest, now - std::exchange(wait_start_, now));
+        longest_virtual_time_ = std::max(longest_virtual_time_, report.virtual_time);
     }
 
     // ---- single trials ----
@@ -157,7 +192,8 @@ struct process_runner::pool {
 
     void run_single(const trial_request& request, const sink& done) {
         const auto trial =
-            queue_.await(*request.base, request.what, false, [this] { throw_if_stopped(); });
+            queue_.await(*request.base, request.what, false, [&] { throw_if_stopped(request); });
+        measure_wait(request, trial->result);
         note_trial_of_task();
         std::optional<trial_report> lost;
         if (trial->death) lost = report_loss(request, *trial->death, trial->result.trace_hash);
@@ -308,6 +344,7 @@ struct process_runner::pool {
         for (std::size_t left = count; left > 0; --left) {
             if (interruptions::came() != 0) throw interrupted();
             reader.take(report_);
+            measure_wait(requests_[delivered_], report_);
             refuse_unusable_output(requests_[delivered_], report_);
             sample(first_number_ + delivered_, requests_[delivered_], report_);
             (*done_)(delivered_, report_);
@@ -497,6 +534,8 @@ bool process_runner::compare_with_twin(std::size_t trials_max) {
 void process_runner::set_deadline(std::chrono::steady_clock::time_point time) {
     pool_->deadline_ = time;
 }
+
+const std::optional<cut_trial>& process_runner::cut() const { return pool_->cut_; }
 
 std::uint64_t process_runner::casualties() const { return pool_->casualties_; }
 

@@ -53,6 +53,7 @@ enum class excuse : std::uint8_t {
     other_order,
     known_failure,
     drawn_wait,
+    cut_trial,
     test_alone,
     no_success,
     overlap,

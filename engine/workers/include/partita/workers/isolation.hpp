@@ -38,6 +38,16 @@ struct nondeterminism {
     divergence where;
 };
 
+/// The trial that a runner was waiting for when its deadline came.
+struct cut_trial {
+    partita::schedule schedule;
+    std::chrono::nanoseconds real_time{0};  ///< for which the runner had waited
+    /// The longest such wait for an earlier trial, and the longest virtual time of one. Surveys are
+    /// compared only with each other. 0 if there was none.
+    std::chrono::nanoseconds earlier_real_time{0};
+    std::chrono::nanoseconds earlier_virtual_time{0};
+};
+
 /// While this exists, all workers of this process share what their programs have booted, also those
 /// of different runners; see application::share_machines. A command has one, because no file of a
 /// program changes during it. Otherwise only the workers of one runner do.
@@ -80,6 +90,9 @@ class process_runner final : public runner {
 
     /// From this time on, run() abandons its trials and throws interrupted.
     void set_deadline(std::chrono::steady_clock::time_point);
+
+    /// Set once run() has thrown because of that time, unless no trial was under way.
+    [[nodiscard]] const std::optional<cut_trial>& cut() const;
 
     /// The first nondeterministic trial detected, if any.
     [[nodiscard]] const std::optional<nondeterminism>& leak() const;

@@ -39,6 +39,7 @@ class process_pool {
         void set_awaited(bool);
 
         void signal(int number) const;
+        [[nodiscard]] const heartbeat& pulse() const { return process_.pulse(); }
 
        private:
         friend class process_pool;
