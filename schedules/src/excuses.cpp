@@ -40,6 +40,8 @@ constexpr std::array all_excuses{
                "Partita restarted a client's adapter for the final calls", ""},
     excuse_row{excuse::final_refusal, "final-refusal", "each attempt of the final {} failed", ""},
     excuse_row{excuse::silent_server, "silent-server", "{} did not answer the final read", ""},
+    excuse_row{excuse::own_clients, "own-clients",
+               "{} was not checked, because written clients may have changed the data", ""},
     excuse_row{excuse::serial_commands, "serial-commands", "the commands on {} ran one at a time",
                ""},
     excuse_row{excuse::test_failure, "test-failure", "a test failed during a fault", ""},

@@ -41,6 +41,7 @@ struct cluster_workload {
     duration timeout = std::chrono::seconds(5);
     duration settle_time{0};          ///< before the final calls
     std::int64_t process_offset = 0;  ///< keeps its processes apart from those of `client` lines
+    bool has_other_clients = false;   ///< written ones, which run before the final calls
     std::optional<duration> lease;    ///< of a lock
 
     // The promises.

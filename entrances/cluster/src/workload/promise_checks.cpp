@@ -10,6 +10,7 @@
 #include <partita/schedules/excuses.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/number.hpp>
+#include <partita/text/progress.hpp>
 #include <partita/trials/printed_history.hpp>
 #include <partita/workloads/final_reads.hpp>
 
@@ -148,10 +149,13 @@ class final_read_check {
 
     [[nodiscard]] std::optional<std::string> lost_in(const client_history& reads) const {
         const workloads::workload& row = workload_.row();
-        // Written clients may have changed the data.
-        const bool is_known = row.only_grows || workload_.process_offset == 0;
-        if (!workload_.is_durable || row.lost_update == nullptr || !is_known) return std::nullopt;
-        return row.lost_update(history_.earlier, reads);
+        if (!workload_.is_durable) return std::nullopt;
+        const bool is_checked = row.lost_update != nullptr || row.review_reads != nullptr;
+        if (is_checked && workload_.has_other_clients && !row.only_grows &&
+            resources_of(trial_, cluster_).excuses.grant(excuse::own_clients, "durability"))
+            return std::nullopt;
+        const unwatched_scope unwatched;
+        return row.lost_update == nullptr ? std::nullopt : row.lost_update(history_.earlier, reads);
     }
 
     [[nodiscard]] static std::optional<broken_promise> as_loss(std::optional<std::string> text) {
@@ -356,9 +360,13 @@ std::optional<recovery_failure> check_updates(live_trial& trial, const cluster_l
         !history.finals.empty() && history.finals.back().function == function &&
         workloads::is_acknowledged(history.finals.back()))
         return std::nullopt;
-    // A written client may hold the lock, or have taken the money.
-    const bool may_refuse = row.must_accept == nullptr || workload.process_offset != 0 ||
-                            !row.must_accept(history.finals);
+    const auto may_refuse = [&] {
+        // A written client, even a final one, may hold the lock, or have taken the money.
+        return row.must_accept == nullptr || !row.must_accept(history.finals) ||
+               (workload.process_offset != 0 &&
+                resources_of(trial, cluster)
+                    .excuses.grant(excuse::own_clients, "a refused `" + function + "`"));
+    };
 
     prober store(trial, cluster);
     std::uint64_t last_unique = 20'000;  // beyond those of the steps and of the outage_watch
@@ -370,7 +378,7 @@ std::optional<recovery_failure> check_updates(live_trial& trial, const cluster_l
         const prober::answer answer = store.call(workloads::draw_probe(row, last_unique), server);
         refuse_bad_answers(trial.trace(), trial.is_disturbed());
         if (store.is_decided() ||
-            (answer.operation && (may_refuse || workloads::is_acknowledged(*answer.operation))))
+            (answer.operation && (workloads::is_acknowledged(*answer.operation) || may_refuse())))
             return std::nullopt;
         const duration time_left = limit - trial.control()->now();
         const bool has_tried_all = (attempt + 1) % workload.servers.size() == 0;

@@ -461,9 +461,9 @@ void workload_clients::exit_if_idle(context& self) {
     notes_exit_ = false;
     const std::optional<final_phase> phase = std::exchange(final_, std::nullopt);
     if (phase && phase->is_first_read) return self.note(setup_done{});
-    const bool has_written_clients = workload_.process_offset != 0;
     if (const auto objection =
-            phase ? workloads::review(workload_.row(), ended_, has_written_clients) : std::nullopt)
+            phase ? workloads::review(workload_.row(), ended_, workload_.has_other_clients)
+                  : std::nullopt)
         self.note(workload_objection{objection->text, objection->violation_kind});
     self.note(program_exit{false, workload_.host.name + " has ended all its operations"});
 }

@@ -333,7 +333,9 @@ void add_workload_check(cluster_layout& layout, cluster_workload& workload) {
     };
     std::vector<node_id> written;
     for (const cluster_host& each : layout.hosts) {
-        if (is_written(each)) written.push_back(each.address.node);
+        if (!is_written(each)) continue;
+        written.push_back(each.address.node);
+        if (each.role == host_role::client) workload.has_other_clients = true;
     }
     for (cluster_check& each : layout.checks) {
         if (each.clients.empty()) each.clients = written;

@@ -29,6 +29,7 @@ enum class excuse : std::uint8_t {
     adapter_restart,
     final_refusal,
     silent_server,
+    own_clients,
     serial_commands,
     // Of one trial: existing tests as the workload.
     test_failure,
