@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 #include <chrono>
+#include <map>
 #include <numeric>
 #include <utility>
 
@@ -51,6 +52,13 @@ void draw_arguments_of(call& request, random_source& random, bool must_write) {
     }
 }
 
+/// Nothing if the call has no key, or a negative one.
+std::optional<std::uint64_t> key_of(const call& request) {
+    const std::vector<argument>& arguments = request.operation->arguments;
+    if (arguments.empty() || arguments.front().kind != argument_kind::key) return std::nullopt;
+    return parse_number<std::uint64_t>(request.arguments.front());
+}
+
 /// Turns calls into steps, and gives them their arguments.
 class step_writer {
    public:
@@ -69,19 +77,33 @@ class step_writer {
                     parse_number<std::uint64_t>(request.arguments[index], 0, skipped_value_max);
                 last_unique_ = std::max(last_unique_, value.value_or(0));
             }
+            if (const auto key = key_of(request); key && *key <= skipped_value_max)
+                last_single_key_ = std::max(last_single_key_, *key);
+            count_update(request);
         }
     }
 
     /// Later calls name only this many keys.
     void limit_keys(std::uint64_t count) { keys_max_ = count; }
 
+    /// Later calls use what earlier ones have written, and this share of them a key that is written
+    /// once. The usual steps do neither, because written schedules name their events.
+    void vary_targets(std::uint64_t single_keys_percent) {
+        single_keys_percent_ = single_keys_percent;
+    }
+
     /// `server` is an index of repertoire::servers. `is_enabled`: the call gets the first argument
     /// of the last update; see operation::enabled_by.
     void add(call request, std::size_t server, duration gap, bool is_enabled = false) {
+        if (!request.operation->is_update && !can_afford_read())
+            request.operation = &offer_.workload->operations.front();
         // A workload without an update would show nothing, so its first transaction must write.
         draw_arguments_of(request, random_, !has_update_);
         has_update_ = has_update_ || is_update(request);
-        fold_key(request);
+        if (const auto key = key_of(request))
+            request.arguments.front() = std::to_string(*key % keys_max_);
+        if (single_keys_percent_) vary_target(request);
+        count_update(request);
         if (is_enabled && !request.arguments.empty())
             request.arguments.front() = last_update_.arguments.at(0);
         follow_owner(request, is_enabled);
@@ -97,11 +119,33 @@ class step_writer {
     [[nodiscard]] std::vector<step> take() { return std::exchange(steps_, {}); }
 
    private:
-    void fold_key(call& request) const {
-        const std::vector<argument>& arguments = request.operation->arguments;
-        if (arguments.empty() || arguments.front().kind != argument_kind::key) return;
-        std::string& key = request.arguments.front();
-        key = std::to_string(parse_number<std::uint64_t>(key).value() % keys_max_);
+    /// A read of a set or a log returns all that was written. With a chance that falls as they
+    /// grow, the cost of a trial stays proportional to its calls.
+    [[nodiscard]] bool can_afford_read() {
+        constexpr std::uint64_t small_size = 100;
+        return !offer_.workload->only_grows || updates_ <= small_size ||
+               random_.chance(small_size, updates_);
+    }
+
+    void count_update(const call& request) {
+        if (!is_update(request)) return;
+        ++updates_;
+        if (const auto key = key_of(request)) ++updates_by_key_[*key];
+    }
+
+    void vary_target(call& request) {
+        constexpr std::uint64_t whole = 100;
+        const operation& function = *request.operation;
+        const auto key = key_of(request);
+        if (key && function.arguments.back().kind == argument_kind::offset && random_.chance(1, 2))
+            request.arguments.back() = std::to_string(random_.below(updates_by_key_[*key] + 1));
+        const std::uint64_t first = offer_.workload->first_single_key;
+        if (!key || first == 0 || function.is_removal ||
+            !random_.chance(single_keys_percent_.value(), whole))
+            return;
+        // A read takes the newest such key, which a stale server lacks.
+        if (function.is_update) last_single_key_ = std::max(last_single_key_ + 1, first);
+        request.arguments.front() = std::to_string(last_single_key_);
     }
 
     /// A lock would stay with its first owner for long if all clients tried equally often to
@@ -120,6 +164,10 @@ class step_writer {
     call last_update_;
     std::uint64_t last_unique_ = 0;
     std::uint64_t keys_max_ = UINT64_MAX;
+    std::optional<std::uint64_t> single_keys_percent_;
+    std::uint64_t last_single_key_ = 0;
+    std::uint64_t updates_ = 0;
+    std::map<std::uint64_t, std::uint64_t> updates_by_key_;
     std::uint32_t owner_ = 0;  // the client that holds a lock, if no calls overlap or fail
     bool has_update_ = false;
 };
@@ -153,6 +201,12 @@ std::vector<const operation*> draw_mix(const repertoire& offer, random_source& r
     while (factors.size() < offer.workload->operations.size())
         factors.push_back(sample(weighted({{1, 0}, {2, 1}, {1, 4}}), random));
     return in_rounds(offer, factors);
+}
+
+/// Keys that are written once keep the evidence of a loss, and shared ones make calls conflict.
+std::uint64_t draw_single_keys_percent(const repertoire& offer, random_source& random) {
+    if (offer.workload->first_single_key == 0) return 0;
+    return sample(weighted({{1, 10}, {1, 50}, {1, 90}}), random);
 }
 
 }  // namespace
@@ -210,6 +264,7 @@ std::vector<step> draw_steps(const repertoire& offer, random_source& random, std
     const std::uint64_t first_server = sample(from_to(0, server_last), random);
 
     step_writer steps(offer, random);
+    steps.vary_targets(draw_single_keys_percent(offer, random));
     for (std::uint64_t index = 0; index < calls; ++index) {
         call request{index == 0 ? mix.front() : mix[sample(from_to(0, mix.size() - 1), random)]};
         request.client = static_cast<std::uint32_t>(sample(from_to(1, clients), random));
@@ -244,6 +299,7 @@ std::vector<timed_command> draw_bursts(const repertoire& offer, const std::vecto
 
     step_writer steps(offer, random);
     steps.follow(earlier);
+    steps.vary_targets(draw_single_keys_percent(offer, random));
     steps.limit_keys(sample(weighted({{2, 1}, {2, 2}, {1, 4}, {1, UINT64_MAX}}), random));
     std::vector<std::pair<duration, std::uint32_t>> starts;
     for (const work_burst& each : bursts) {
@@ -266,13 +322,33 @@ std::vector<timed_command> draw_bursts(const repertoire& offer, const std::vecto
     return calls;
 }
 
-call draw_probe(const workload& row, std::uint64_t& last_unique) {
+std::vector<step> draw_lasting_updates(const repertoire& offer, const std::vector<step>& earlier,
+                                       const std::vector<std::string>& servers,
+                                       random_source& random) {
+    constexpr std::uint64_t all_percent = 100;
+    const workload& row = *offer.workload;
+    if (!row.only_grows && row.first_single_key == 0) return {};
+    step_writer steps(offer, random);
+    steps.follow(earlier);
+    steps.vary_targets(all_percent);
+    for (std::size_t index = 0; index < std::max<std::size_t>(offer.servers.size(), 1); ++index) {
+        if (offer.servers.empty() || std::ranges::count(servers, offer.servers[index]) != 0)
+            steps.add({&row.operations.front()}, index, 0ms);
+    }
+    return steps.take();
+}
+
+call draw_call(const operation& function, std::uint64_t& last_unique) {
     random_source random(++last_unique);
-    call request{&row.operations.front()};
+    call request{&function};
     draw_arguments_of(request, random, true);
     for (const std::size_t index : unique_arguments(request))
         request.arguments[index] = std::to_string(++last_unique);
     return request;
+}
+
+call draw_probe(const workload& row, std::uint64_t& last_unique) {
+    return draw_call(row.operations.front(), last_unique);
 }
 
 }  // namespace partita::workloads

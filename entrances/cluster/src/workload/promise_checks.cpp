@@ -16,6 +16,7 @@
 
 #include "cluster_control.hpp"
 #include "cluster_workload.hpp"
+#include "operation_texts.hpp"
 #include "operations/operator_state.hpp"
 #include "workload_phases.hpp"
 
@@ -204,7 +205,61 @@ class final_read_check {
         if (problem && workload_.catch_up_time > 0s)
             problem->explanation += ", even after " + time_in_words(workload_.catch_up_time);
         if (!problem) excuse_silent(servers);
-        return problem;
+        return problem ? problem : read_parts();
+    }
+
+    /// The servers take turns, so the number of reads does not grow with theirs.
+    [[nodiscard]] std::optional<broken_promise> read_parts() {
+        const workloads::workload& row = workload_.row();
+        if (row.partial_reads == nullptr) return std::nullopt;
+        std::size_t first = 0;
+        for (const auto& [server, reads] : answers_) {
+            for (const client_operation& whole : reads) {
+                if (row.lost_update(history_.earlier, {whole})) continue;  // `durable: off`
+                const std::vector<workloads::call> parts = row.partial_reads(row, whole);
+                for (std::size_t index = first; index < parts.size(); index += answers_.size()) {
+                    if (auto problem = read_part(parts[index], server)) return problem;
+                }
+            }
+            ++first;
+        }
+        return std::nullopt;
+    }
+
+    /// The server has just returned the whole, but the next call may reach another replica, or
+    /// meet an election.
+    [[nodiscard]] std::optional<broken_promise> read_part(const workloads::call& read,
+                                                          const std::string& server) {
+        const duration time_max = std::max<duration>(workload_.catch_up_time, 1min);
+        const time_point limit = later(trial_.control()->now(), time_max);
+        std::optional<std::string> loss;
+        for (std::uint64_t round = 0;; ++round) {
+            prober::answer answer = ask(read, server, 0);
+            for (std::size_t turn = 0; !answer.operation && turn < workload_.servers.size(); ++turn)
+                answer = ask(read, any_server, turn);
+            if (answer.operation)
+                loss = workload_.row().lost_update(history_.earlier, {*answer.operation});
+            if (prober_.is_decided() || (answer.operation && !loss)) return std::nullopt;
+            if (trial_.control()->now() >= limit) {
+                return broken_promise{
+                    "read does not resume",
+                    loss.value_or("the final `" + call_text(read) + "` failed for " +
+                                  time_in_words(time_max) + " (" + answer.error + ")") +
+                        ", although a read from the beginning has that entry"};
+            }
+            wait_in_pieces(trial_, pause_after(round));
+        }
+    }
+
+    /// `turn` selects the server that any_server stands for.
+    [[nodiscard]] prober::answer ask(workloads::call read, const std::string& server,
+                                     std::size_t turn) {
+        if (server == any_server)
+            return prober_.call(read, workload_.servers[turn % workload_.servers.size()].name);
+        const auto copy = copies_.find(server);
+        if (copy == copies_.end()) return prober_.call(read, server);
+        read.process = copy->second.process;
+        return prober_.call(read, copy->second.server);
     }
 
     /// A server that stops answering keeps its earlier answers.
@@ -214,17 +269,10 @@ class final_read_check {
         const std::size_t attempts =
             attempts_per_server * (server == any_server ? workload_.servers.size() : 1);
         std::size_t failures = 0;
-        const auto copy = copies_.find(server);
-        for (workloads::call read : reads_) {
-            if (copy != copies_.end()) read.process = copy->second.process;
+        for (const workloads::call& read : reads_) {
             std::optional<client_operation> answer;
             do {
-                const std::string& target =
-                    server == any_server
-                        ? workload_.servers[failures % workload_.servers.size()].name
-                        : server;
-                answer = prober_.call(read, copy != copies_.end() ? copy->second.server : target)
-                             .operation;
+                answer = ask(read, server, failures).operation;
                 // A shard refuses the keys of the others, so the later reads get one attempt.
                 if (!answer && ++failures < attempts)
                     wait_in_pieces(trial_, pause_after(failures - 1));

@@ -1,4 +1,4 @@
-// A map. Its keys are few, so that updates and deletes replace earlier values.
+// A map. A few of its keys are shared, so that updates and deletes replace earlier values.
 
 #include <set>
 
@@ -20,7 +20,8 @@ std::vector<call> get_each_key(const workload& row, const std::vector<call>& ear
 }  // namespace
 
 workload key_value_row() {
-    const argument key{"key", argument_kind::key, one_integer(0, 7)};
+    constexpr int shared_keys = 8;
+    const argument key{"key", argument_kind::key, one_integer(0, shared_keys - 1)};
     return {.name = "kv",
             .summary = "puts, gets and deletes the values of keys",
             .operations = {{.function = "put", .arguments = {key, unique_value()}, .weight = 3},
@@ -37,7 +38,8 @@ workload key_value_row() {
             .model = "kv",
             .consistency = "linearizable",
             .final_calls = get_each_key,
-            .lost_update = overwritten_value};
+            .lost_update = overwritten_value,
+            .first_single_key = shared_keys};
 }
 
 }  // namespace partita::workloads

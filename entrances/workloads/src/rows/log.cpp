@@ -13,9 +13,24 @@ std::vector<call> read_each_log(const workload& row, const std::vector<call>& ea
     if (keys.empty()) keys.insert("0");
     std::vector<call> calls;
     for (const std::string& key : keys) {
-        // Other reads may be stale, so only this one shows that a read can begin inside the log.
+        // Other reads may be stale, so the checker needs one that begins inside the log.
         calls.push_back({&row.at("read"), {key, "2"}});
         calls.push_back({&row.at("read"), {key, "0"}});
+    }
+    return calls;
+}
+
+/// A consumer may resume at any entry. Each read returns the rest of the log, so a long one has
+/// only a sample. It counts from the end, and so differs from trial to trial.
+std::vector<call> read_from_each_entry(const workload& row, const client_operation& read) {
+    constexpr std::ptrdiff_t reads_max = 32;
+    if (read.argument != history_value{std::int64_t{0}}) return {};
+    const history_values& entries = *read.result.list();
+    const std::ptrdiff_t stride = (std::ssize(entries) + reads_max - 1) / reads_max;
+    std::vector<call> calls;
+    for (std::ptrdiff_t index = std::ssize(entries) - 1; index >= 0; index -= stride) {
+        const history_value& offset = entries[static_cast<std::size_t>(index)].list()->front();
+        calls.insert(calls.begin(), {&row.at("read"), {to_text(read.key), to_text(offset)}});
     }
     return calls;
 }
@@ -40,7 +55,7 @@ std::optional<std::string> lost_entry(const client_history& earlier, const clien
 
 workload log_row() {
     const argument key{"key", argument_kind::key, one_integer(0, 1)};
-    const argument offset{"offset", argument_kind::number,
+    const argument offset{"offset", argument_kind::offset,
                           one_of({"0", "0", "0", "1", "2", "3", "5", "8"})};
     return {.name = "log",
             .summary = "appends numbers to logs, and reads them by their offsets",
@@ -56,7 +71,8 @@ workload log_row() {
             .consistency = "exactly-once",
             .final_calls = read_each_log,
             .lost_update = lost_entry,
-            .only_grows = true};
+            .only_grows = true,
+            .partial_reads = read_from_each_entry};
 }
 
 }  // namespace partita::workloads

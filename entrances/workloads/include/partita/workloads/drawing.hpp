@@ -38,8 +38,17 @@ struct repertoire {
                                                      const std::vector<work_burst>&,
                                                      random_source&);
 
+/// One update for each of these servers, which replaces nothing. None if the workload has no such
+/// updates. Requires: the calls in `earlier` are valid.
+[[nodiscard]] std::vector<step> draw_lasting_updates(const repertoire&,
+                                                     const std::vector<step>& earlier,
+                                                     const std::vector<std::string>& servers,
+                                                     random_source&);
+
 /// An update that shows whether the store works. Its unique values follow `last_unique`, which it
 /// raises. Successive calls differ, because a working store may refuse some.
 [[nodiscard]] call draw_probe(const workload&, std::uint64_t& last_unique);
+/// The same for any function.
+[[nodiscard]] call draw_call(const operation&, std::uint64_t& last_unique);
 
 }  // namespace partita::workloads

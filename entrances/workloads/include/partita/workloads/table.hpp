@@ -24,6 +24,7 @@ enum class argument_kind : std::uint8_t {
     other,   ///< a number that must differ from the preceding argument
     /// All remaining words: `r KEY` and `VERB KEY VALUE`, whose values are unique.
     micro_operations,
+    offset,  ///< a position among the updates of the key
 };
 
 struct argument {
@@ -98,6 +99,11 @@ struct workload {
     /// The words after its name that select this row, each time in alphabetical order. Empty in
     /// the rows of table().
     std::vector<std::string> contracts{};
+    /// The keys from this one on are written only once, so that no later update hides the loss of
+    /// an earlier one. 0: it needs no such keys, or has none at all.
+    std::uint64_t first_single_key = 0;
+    /// Returns reads of parts of what a successful final read has returned. May be null.
+    std::vector<call> (*partial_reads)(const workload&, const client_operation& read) = nullptr;
 
     /// Returns null if there is none.
     [[nodiscard]] const operation* find(std::string_view function) const;
