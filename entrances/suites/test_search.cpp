@@ -39,7 +39,7 @@ constexpr std::string_view bound_parameter = "recovers";
 /// shorter bound. That still outlasts the usual timeout of a minute, whose message says more.
 std::vector<std::string> defaults_for(const test_traits& traits) {
     constexpr int factor = 10;
-    constexpr duration bound = 2min;
+    constexpr duration bound = short_test_bound;
     std::vector<std::string> defaults = traits.defaults;
     if (factor * traits.virtual_time <= bound)
         defaults.push_back(std::string(bound_parameter) + "=" + to_text(bound));

@@ -12,8 +12,19 @@
 #include <system_error>
 #include <utility>
 
+#include <partita/trials/side_trials.hpp>
+
+namespace partita::detail {
+PARTITA_MESSAGE(undisturbed_facts, effort, time, services)
+PARTITA_MESSAGE(undisturbed_cache, entries)
+}  // namespace partita::detail
+
 namespace partita::engine {
 namespace {
+
+/// Each fork would otherwise repeat the side trials of the earlier ones.
+template <typename Value>
+using with_measurements = std::pair<Value, partita::detail::undisturbed_cache>;
 
 /// A fork of a worker and its end take a few milliseconds.
 constexpr std::chrono::milliseconds paused_time_min(10);
@@ -73,15 +84,17 @@ std::optional<trial_report> paused_setups::run_in_copy(const single_order& order
     });
     if (copy == copies_.end()) return std::nullopt;
     copies_.splice(copies_.begin(), copies_, copy);
-    std::optional<single_reply> reply;
-    if (copy->pipe.write_all(frame_of(order.schedule).bytes()))
-        reply = read_value<single_reply>(copy->pipe);
-    if (!reply) {
+    std::optional<with_measurements<single_reply>> answer;
+    if (copy->pipe.write_all(frame_of(std::pair(order.schedule, trials_.measurements())).bytes()))
+        answer = read_value<with_measurements<single_reply>>(copy->pipe);
+    if (!answer) {
         copies_.pop_front();
         return std::nullopt;
     }
-    for (auto& [site, label] : reply->labels) trials_.words().add(site, std::move(label));
-    return std::move(reply->report);
+    auto& [reply, measurements] = *answer;
+    trials_.measurements() = std::move(measurements);
+    for (auto& [site, label] : reply.labels) trials_.words().add(site, std::move(label));
+    return std::move(reply.report);
 }
 
 bool paused_setups::on_pause(bool has_used_late_seed) try {
@@ -107,16 +120,18 @@ bool paused_setups::on_pause(bool has_used_late_seed) try {
 }
 
 void paused_setups::serve_forks() {
-    while (const std::optional<schedule> next = read_value<schedule>(*to_worker_)) {
+    while (const auto next = read_value<with_measurements<schedule>>(*to_worker_)) {
+        trials_.measurements() = next->second;
         const pid_t process = fork_dependent();
-        if (process == 0) return trials_.prepare(*next);
+        if (process == 0) return trials_.prepare(next->first);
         if (process < 0 || !exits_normally(process)) break;
     }
     _exit(0);
 }
 
 void paused_setups::on_end(const trial_report& report) {
-    const single_reply reply{report, trials_.words().take_fresh()};
+    const with_measurements<single_reply> reply{{report, trials_.words().take_fresh()},
+                                                trials_.measurements()};
     _exit(to_worker_.value().write_all(frame_of(reply).bytes()) ? 0 : EXIT_FAILURE);
 }
 

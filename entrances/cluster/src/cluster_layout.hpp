@@ -137,6 +137,7 @@ struct cluster_layout {
     bool awaits_announcement = false;     ///< `ready: announced`
     bool hopes_for_announcement = false;  ///< an image has test commands
     bool limits_memory = false;
+    bool has_recovery_bound = false;   ///< from a line `recovers`
     std::vector<std::string> remarks;  ///< see application::remarks
     bool is_one_program = false;       ///< there is no file; see cluster_file::of_one_program()
     std::string search_path;           ///< see program::search_path

@@ -12,6 +12,7 @@
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
 #include <partita/trials/printed_history.hpp>
+#include <partita/trials/test_parameters.hpp>
 
 #include "cluster_control.hpp"
 #include "containers/steady_servers.hpp"
@@ -19,6 +20,7 @@
 #include "noted_failures.hpp"
 #include "operations/operation_steps.hpp"
 #include "program_assertions.hpp"
+#include "runaway_watch.hpp"
 #include "tests/test_phases.hpp"
 #include "workload/cluster_workload.hpp"
 #include "workload/promise_checks.hpp"
@@ -76,12 +78,12 @@ class recovery {
         : trial_(trial), control_(*trial.control()), cluster_(cluster), bound_(bound) {}
 
     void run() {
-        run_clients();
+        run_watched([this] { run_clients(); });
+        measure_if_undisturbed();
         // A server may begin to fail only after it has been watched.
-        if (!is_decided_ && !has_given_up_ &&
-            trial_.trace().notes<policy_exit>().size() != watched_exits_)
+        if (goes_on() && trial_.trace().notes<policy_exit>().size() != watched_exits_)
             (void)wait_for_steady_servers();
-        if (!is_decided_ && !has_given_up_) run_checkers();
+        if (goes_on()) run_checkers();
         if (cluster_.operations) resources_of(trial_, cluster_).operations->is_over = true;
     }
 
@@ -91,6 +93,39 @@ class recovery {
     }
 
    private:
+    [[nodiscard]] bool goes_on() const { return !is_decided_ && !has_given_up_; }
+
+    void run_watched(const std::function<void()>& phase) {
+        std::optional<runaway> cut;
+        try {
+            runaway_watch watch(trial_, cluster_, shared_, bound_);
+            phase();
+            if (!has_given_up_) watch.note_end();
+        } catch (const runaway& error) {
+            cut = error;
+        }
+        if (!cut) return;
+        control_.allow_deviations(false);
+        const std::string waits = waits_of(cut->busiest).text;
+        std::string text = cut->description + (waits.empty() ? "" : ", and at the end " + waits);
+        const bool is_promised = has_own_bound();
+        if (is_promised) text += ". That is within the time that `recovers` allows";
+        (void)give_up(cut->busiest, {"livelock", text, !is_promised});
+    }
+
+    /// Whether the user has said how long the recovery may take.
+    [[nodiscard]] bool has_own_bound() const {
+        const bool is_short_test =
+            shared_.lab->sets(runner_parameter) && bound_ == short_test_bound;
+        return cluster_.has_recovery_bound || (shared_.lab->sets("recovers") && !is_short_test);
+    }
+
+    void measure_if_undisturbed() {
+        trial_lab& lab = *shared_.lab;
+        if (lab.task == nullptr || lab.task->skip || has_given_up_) return;
+        lab.task->facts = {lab.effort() - lab.setup_effort, control_.now() - lab.setup_time};
+    }
+
     void run_clients() {
         const bool has_tests = !cluster_.test_nodes().empty();
         has_given_up_ = has_tests && !finish_first_tests(trial_, cluster_, bound_);
@@ -127,8 +162,7 @@ class recovery {
         if (workload != nullptr) check_final_reads(trial_, cluster_, earlier_lines);
         if (!finals.empty()) run_final_clients(finals);
         // These are last, because final clients would not expect their updates.
-        if (has_tests && !is_decided_ && !has_given_up_)
-            has_given_up_ = !run_tests_again(trial_, cluster_, bound_);
+        if (has_tests && goes_on()) has_given_up_ = !run_tests_again(trial_, cluster_, bound_);
         if (workload == nullptr || !trial_.is_disturbed() || is_decided_ || has_given_up_ ||
             !control_.has_property("recovers") ||
             resources_of(trial_, cluster_).parameters->is("recovers", "off"))
@@ -522,6 +556,7 @@ class recovery {
     trial_control& control_;
     const cluster_layout& cluster_;
     duration bound_;
+    supervised_resources& shared_ = resources_of(trial_, cluster_);
     note_cursor exits_{trial_};
     disk_supervisor supervisor_{trial_, cluster_};
     std::string failed_exit_;  // describes the first one

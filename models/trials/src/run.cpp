@@ -21,12 +21,11 @@ namespace partita {
 namespace {
 
 outcome run_with(const application& application, const schedule& schedule,
-                 const run_options& options, workspace& space, bool uses_cache) {
+                 const run_options& options, workspace& space, detail::trial_query query) {
     const detail::defect_context context([&schedule] { return to_text(schedule); });
     const auto prepared = detail::prepare(application, schedule);
     if (!prepared) return detail::invalid_outcome(schedule, prepared.error());
-    detail::trial_query query{.contents = options.record_sites ? wanted::sites : wanted::verdict};
-    query.uses_cache = uses_cache;
+    query.contents = options.record_sites ? wanted::sites : wanted::verdict;
     query.with_trace = true;
     return detail::run_trial(*prepared, {}, query, options, space);
 }
@@ -35,12 +34,12 @@ outcome run_with(const application& application, const schedule& schedule,
 
 outcome run(const application& application, const schedule& schedule, const run_options& options,
             workspace& space) {
-    return run_with(application, schedule, options, space, true);
+    return run_with(application, schedule, options, space, {});
 }
 
 outcome run(const application& application, const schedule& schedule, const run_options& options) {
     workspace space;
-    return run_with(application, schedule, options, space, false);
+    return run_with(application, schedule, options, space, {.uses_cache = false});
 }
 
 // ---- local_runner ----
@@ -58,6 +57,7 @@ struct local_runner::engine {
     workspace space;
     std::optional<rehearsal> copies;
     detail::race_log races{};
+    detail::undisturbed_cache measurements{};
 
     /// Computes the available actions for these nodes.
     void offer(const std::vector<node_id>& cluster) {
@@ -95,6 +95,7 @@ struct local_runner::engine {
         query.alternatives = alternatives;
         query.copies = copies ? &*copies : nullptr;
         query.races = &races;
+        query.undisturbed = &measurements;
         return detail::run_trial(*prepared, decisions, query,
                                  {.detail = trace_detail::notes, .listener = listener}, space);
     }
@@ -141,7 +142,8 @@ std::optional<std::string> local_runner::setup_identity(wanted level, bool uses_
 }
 
 outcome local_runner::run_traced(const schedule& input, observer* listener) {
-    return partita::run(engine_->application, input, {.listener = listener}, engine_->space);
+    return run_with(engine_->application, input, {.listener = listener}, engine_->space,
+                    {.undisturbed = &engine_->measurements});
 }
 
 void local_runner::run(std::span<const trial_request> requests, const sink& on_report) {
@@ -171,6 +173,8 @@ decision local_runner::renamed(const decision& original, const name_map& names) 
 }
 
 vocabulary& local_runner::words() { return engine_->words; }
+
+detail::undisturbed_cache& local_runner::measurements() { return engine_->measurements; }
 
 // ---- determinism ----
 

@@ -26,6 +26,7 @@ outcome run_unreviewed(const prepared_schedule& schedule, std::span<const decisi
     std::optional<prepared_schedule> amended;
     std::map<std::string, std::string> amendments;
     for (int count = 0;; ++count) {
+        if (query.task != nullptr) *query.task = {.skip = query.task->skip};
         trial_attempt attempt =
             attempt_trial(amended ? *amended : schedule, decisions, query, config, space);
         if (!attempt.has_cache_failed) {
@@ -94,6 +95,7 @@ outcome run_trial(const prepared_schedule& prepared, std::span<const decision> d
                   const trial_query& query, const run_options& config, workspace& space) {
     trial_doubts doubts;
     outcome report = run_unreviewed(prepared, decisions, query, config, space, doubts);
+    if (query.task != nullptr) return report;  // only the task's answer counts
     const bool has_deviations = !decisions.empty() || !prepared.decisions.empty();
     if (report.verdict == verdict::violated && prepared.application->has_tests &&
         report.violation.value().kind == failed_rerun_kind) {

@@ -212,13 +212,12 @@ class trial_run final : private venue, private trial_control {
 
     [[nodiscard]] world_options world_configuration(const trial_query& query, trace_detail detail) {
         const trial_bounds& bounds = schedule_.application->bounds;
-        const std::size_t scale = (schedule_.nodes.size() + 15) / 16;
         world_options options;
         options.seed = schedule_.seed;
         options.latency = schedule_.latency;
         options.link = schedule_.link;
-        options.events_max = bounds.events_max * scale;
-        options.pending_max = bounds.pending_max * scale;
+        options.events_max = events_max_of(schedule_);
+        options.pending_max = bounds.pending_max * bound_factor_of(schedule_);
         options.node.mailbox_max = bounds.mailbox_max;
         options.node.channels = schedule_.channels;
         options.overlay = schedule_.overlay;
@@ -360,7 +359,11 @@ class trial_run final : private venue, private trial_control {
     // ---- trial_control ----
 
     bool run_until(const std::function<bool()>& condition, duration bound) override {
-        return condition() || world_.run_until(condition, later(world_.now(), bound));
+        const auto is_over = [&] {
+            if (resources_.between_events) resources_.between_events();
+            return condition();
+        };
+        return condition() || world_.run_until(is_over, later(world_.now(), bound));
     }
 
     node* find(node_id id) override { return world_.find(id); }
@@ -379,6 +382,7 @@ class trial_run final : private venue, private trial_control {
         if (allowed && !std::exchange(has_begun_steps_, true)) {
             steps_start_ = world_.now();
             setup_work_ = world_.trace().size() + resources_.work;
+            if (resources_.lab != nullptr) resources_.lab->end_setup(steps_start_);
         }
         if (allowed) beginning_.end_setup();
         gate_.is_open = allowed;
@@ -421,6 +425,7 @@ class trial_run final : private venue, private trial_control {
             if (world_.run_until([&] { return world_.events_handled() > events_max; }, limit))
                 throw bound_reached{"step bound"};
         }
+        if (resources_.between_events) (void)run_until([] { return false; }, limit - world_.now());
         world_.run_for(limit - world_.now());
         if (meter_) meter_->end_wait();
         nemesis_.waits().expect_steps(false);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include <partita/trials/run.hpp>
+#include <partita/trials/side_trials.hpp>
 #include <partita/trials/venue.hpp>
 
 #include "prepared_schedule.hpp"
@@ -26,7 +27,17 @@ struct trial_query {
     rehearsal* copies = nullptr;   ///< null: all orders count
     race_log* races = nullptr;     ///< memory for trials that offer waits
     setup_pause* pause = nullptr;  ///< may replace the prepared schedule, in its place
+    undisturbed_cache* undisturbed = nullptr;
+    side_task* task = nullptr;  ///< makes it a side trial
 };
+
+/// The bounds of an application are for up to 16 nodes, and grow with their number.
+[[nodiscard]] inline std::size_t bound_factor_of(const prepared_schedule& schedule) {
+    return (schedule.nodes.size() + 15) / 16;
+}
+[[nodiscard]] inline std::uint64_t events_max_of(const prepared_schedule& schedule) {
+    return schedule.application->bounds.events_max * bound_factor_of(schedule);
+}
 
 /// Simulates one trial. The decisions are added to those of the schedule.
 [[nodiscard]] outcome run_trial(const prepared_schedule&, std::span<const decision>,

@@ -354,6 +354,10 @@ void workload_clients::complete(context& self, client& caller, const operation_a
                                        .wording = workloads::wording_of(answer.value),
                                        .was_alone = caller.open->is_alone,
                                        .error = answer.reason};
+    if (outcome == response_kind::ok) {
+        ++resources_.successes;
+        resources_.served.emplace(request.operation->function, request.server);
+    }
     if (std::exchange(is_probing_, false)) {
         answer_probe(self, caller, result);
     } else {

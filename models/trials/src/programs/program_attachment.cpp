@@ -13,6 +13,7 @@
 #include "code_recorder.hpp"
 #include "fault_suspension.hpp"
 #include "fault_times.hpp"
+#include "program_lab.hpp"
 #include "program_records.hpp"
 #include "request_sites.hpp"
 #include "thread_visits.hpp"
@@ -84,6 +85,7 @@ class program_attachment final : public trial_attachment {
 
     bool admits(const read_fault& fault) override {
         if (has_machines && !suspension_.admits(fault, parts_.world.now())) return false;
+        if (!fault.ends && !lifts_faults(fault)) parts_.resources.has_fault_step = true;
         if (faults_) faults_->add(fault);
         return true;
     }
@@ -121,6 +123,7 @@ class program_attachment final : public trial_attachment {
     void connect_machines() {
         // A program's start alone has many sites of each kind.
         constexpr std::uint64_t listed_sites = 512;
+        parts_.resources.lab = &lab_;
         gated_chooser& gate = parts_.gate;
         threads_.emplace(parts_.schedule.stalls,
                          survey_for(parts_.schedule, parts_.decisions, parts_.query),
@@ -186,6 +189,7 @@ class program_attachment final : public trial_attachment {
     trial_parts parts_;
     const application& app_;
     wanted contents_;
+    program_lab lab_{parts_};
     std::optional<request_sites> requests_;      // only if the schedule names requests
     std::optional<thread_visits> threads_;       // only with machines
     std::optional<traffic_log> traffic_;         // only for the timeline

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -71,6 +72,7 @@ struct trial_resources {
     std::shared_ptr<call_log> calls{};  ///< set by the first machine that logs its calls
     /// The names of existing tests, and when each began. See trial_timeline::tests.
     std::vector<std::pair<std::string, time_point>> test_starts{};
+    std::map<node_id, std::uint64_t> system_calls{};  ///< by machine
 };
 
 }  // namespace partita

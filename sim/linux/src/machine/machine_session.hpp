@@ -431,6 +431,7 @@ class process_actor::session final : public machine_port,
         detail::count_work(next, *resources);
         if (!next.is<protocol::idle>()) return next;
         const auto state = next.as<protocol::idle>();
+        resources->system_calls[node_->id()] += state.calls;
         count_children(state, *node_);
         if (is_running())
             resources->longest_timer =

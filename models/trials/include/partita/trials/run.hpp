@@ -25,6 +25,10 @@
 
 namespace partita {
 
+namespace detail {
+struct undisturbed_cache;
+}  // namespace detail
+
 /// The size of a trial.
 struct counters {
     std::uint64_t events = 0;  ///< of the trace
@@ -159,6 +163,8 @@ class local_runner final : public runner {
     [[nodiscard]] outcome run_traced(const schedule&, observer* listener);
     /// The names of the sites and actions offered or reached so far.
     [[nodiscard]] vocabulary& words();
+    /// What its side trials have measured. A fork can hand that back.
+    [[nodiscard]] detail::undisturbed_cache& measurements();
 
    private:
     struct engine;

@@ -51,6 +51,7 @@ struct current_faults {
     bool has_only_errors = true;  ///< no fault lasts, apart from error replies
 };
 
+class trial_lab;
 struct host_state;
 struct machine_errand;
 struct operator_state;
@@ -88,6 +89,16 @@ struct supervised_resources : trial_resources {
     /// Call between two steps, just before the end of the set-up. May be empty; see setup_pause.
     std::function<void()> pause_setup{};
     bool has_used_late_seed = false;  ///< a machine has read that parameter
+
+    trial_lab* lab = nullptr;
+    /// Called between any two events of a wait or of trial_control::run_until(). May be empty, and
+    /// may throw.
+    std::function<void()> between_events{};
+    bool has_fault_step = false;
+    /// The pairs of a function and a server for which a call of a generated workload has succeeded,
+    /// since the final calls began.
+    std::set<std::pair<std::string, std::string>> served{};
+    std::uint64_t successes = 0;  ///< of all such calls
 
     std::shared_ptr<host_state> host{};  ///< null unless machines can be replaced
 

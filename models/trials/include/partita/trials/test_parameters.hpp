@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <string_view>
 
 /// The parameters with which a single program is one test of a suite; see docs/suites.md.
@@ -27,5 +28,8 @@ inline constexpr std::string_view skipped_tests_parameter = "skipped-tests";
 
 /// `partita test` keeps its builds in this directory of the project.
 inline constexpr std::string_view suite_directory = ".partita";
+
+/// The value of `recovers` that `partita test` gives a short test. It is no promise of the user.
+inline constexpr std::chrono::minutes short_test_bound{2};
 
 }  // namespace partita

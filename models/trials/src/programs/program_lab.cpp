@@ -1,0 +1,84 @@
+#include "program_lab.hpp"
+
+#include <array>
+
+#include <partita/schedules/codec.hpp>
+#include <partita/text/assert.hpp>
+
+#include "code_recorder.hpp"
+
+namespace partita::detail {
+
+program_lab::program_lab(const trial_parts& parts)
+    : parts_(parts),
+      decisions_(parts.decisions.begin(), parts.decisions.end()),
+      cache_(parts.query.undisturbed != nullptr ? *parts.query.undisturbed : own_cache_) {
+    task = parts.query.task;
+}
+
+std::uint64_t program_lab::effort() const {
+    constexpr std::uint64_t calls_per_event = 16;  // which take about as long
+    std::uint64_t total = calls_per_event * parts_.world.events_handled();
+    for (const auto& [id, calls] : parts_.resources.system_calls) total += calls;
+    return total;
+}
+
+bool program_lab::is_near_event_bound() const {
+    return parts_.world.events_handled() >= events_max_of(parts_.schedule) / 4 * 3;
+}
+
+bool program_lab::sets(std::string_view parameter) const {
+    return parts_.schedule.source->application.parameters.contains(std::string(parameter));
+}
+
+void program_lab::halt(const std::vector<node_id>& nodes, duration time) {
+    node_control_port& control = parts_.world.control();
+    for (const node_id each : nodes) {
+        control.pause(each);
+        parts_.world.after(time, [&control, each] { control.resume(each); });
+    }
+}
+
+undisturbed_facts program_lab::undisturbed() {
+    constexpr std::size_t entries_max = 256;
+    // A search varies these from trial to trial, or they matter only after a fault.
+    constexpr std::array<std::string_view, 8> ignored{"seed",
+                                                      "latency",
+                                                      "start-bytes",
+                                                      late_seed_parameter,
+                                                      disk_exits_parameter,
+                                                      first_start_parameter,
+                                                      setup_sync_parameter,
+                                                      no_excuse_parameter};
+    PARTITA_ASSERT(task == nullptr || task->skip);
+    const application& app = *parts_.schedule.application;
+    application_reference reference = parts_.schedule.source->application;
+    for (const std::string_view each : ignored) reference.parameters.erase(std::string(each));
+    const std::string key = to_text(schedule{reference, {}, {}});
+    if (!cache_.entries.contains(key)) {
+        side_task measurement;
+        if (const auto prepared = prepare(app, partita::undisturbed(app, reference.parameters)))
+            run_aside(*prepared, {}, measurement);
+        if (cache_.entries.size() == entries_max) cache_.entries.clear();
+        cache_.entries[key] = std::move(measurement.facts);
+    }
+    return cache_.entries.at(key);
+}
+
+bool program_lab::progresses_after(const time_skip& skip) {
+    side_task experiment{.skip = skip};
+    run_aside(parts_.schedule, decisions_, experiment);
+    return experiment.has_progressed;
+}
+
+/// With the cache of machines it costs little, and no program_watcher shows it to the user.
+void program_lab::run_aside(const prepared_schedule& input, std::span<const decision> decisions,
+                            side_task& job) {
+    std::optional<code_recorder> own_code;  // which does not count as the judged trial's
+    if (points_of_trial != nullptr) own_code.emplace();
+    workspace space;
+    (void)run_trial(input, decisions, {.undisturbed = &cache_, .task = &job},
+                    {.detail = trace_detail::notes}, space);
+}
+
+}  // namespace partita::detail

@@ -1,0 +1,30 @@
+#pragma once
+
+#include <partita/trials/side_trials.hpp>
+
+#include "trial_attachment.hpp"
+
+namespace partita::detail {
+
+class program_lab final : public trial_lab {
+   public:
+    /// The parts must outlive this.
+    explicit program_lab(const trial_parts&);
+
+    std::uint64_t effort() const override;
+    bool is_near_event_bound() const override;
+    bool sets(std::string_view parameter) const override;
+    void halt(const std::vector<node_id>&, duration) override;
+    undisturbed_facts undisturbed() override;
+    bool progresses_after(const time_skip&) override;
+
+   private:
+    void run_aside(const prepared_schedule&, std::span<const decision>, side_task&);
+
+    const trial_parts& parts_;
+    decision_set decisions_;
+    undisturbed_cache own_cache_;  // unless the query has one
+    undisturbed_cache& cache_;
+};
+
+}  // namespace partita::detail
