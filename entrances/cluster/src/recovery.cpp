@@ -21,6 +21,7 @@
 #include "operations/operation_steps.hpp"
 #include "program_assertions.hpp"
 #include "runaway_watch.hpp"
+#include "services.hpp"
 #include "tests/test_phases.hpp"
 #include "workload/cluster_workload.hpp"
 #include "workload/promise_checks.hpp"
@@ -79,7 +80,7 @@ class recovery {
 
     void run() {
         run_watched([this] { run_clients(); });
-        measure_if_undisturbed();
+        if (!has_given_up_) measure_if_undisturbed(trial_, cluster_, earlier_lines_);
         // A server may begin to fail only after it has been watched.
         if (goes_on() && trial_.trace().notes<policy_exit>().size() != watched_exits_)
             (void)wait_for_steady_servers();
@@ -120,12 +121,6 @@ class recovery {
         return cluster_.has_recovery_bound || (shared_.lab->sets("recovers") && !is_short_test);
     }
 
-    void measure_if_undisturbed() {
-        trial_lab& lab = *shared_.lab;
-        if (lab.task == nullptr || lab.task->skip || has_given_up_) return;
-        lab.task->facts = {lab.effort() - lab.setup_effort, control_.now() - lab.setup_time};
-    }
-
     void run_clients() {
         const bool has_tests = !cluster_.test_nodes().empty();
         has_given_up_ = has_tests && !finish_first_tests(trial_, cluster_, bound_);
@@ -157,18 +152,16 @@ class recovery {
         } else if (needs_steady && !wait_for_steady_servers()) {
             return;
         }
-        const std::size_t earlier_lines = trial_.trace().notes<history_line>().size();
+        earlier_lines_ = trial_.trace().notes<history_line>().size();
         if (workload != nullptr && !run_final_calls(*workload)) return;
-        if (workload != nullptr) check_final_reads(trial_, cluster_, earlier_lines);
+        if (workload != nullptr) check_final_reads(trial_, cluster_, earlier_lines_);
         if (!finals.empty()) run_final_clients(finals);
         // These are last, because final clients would not expect their updates.
         if (has_tests && goes_on()) has_given_up_ = !run_tests_again(trial_, cluster_, bound_);
-        if (workload == nullptr || !trial_.is_disturbed() || is_decided_ || has_given_up_ ||
-            !control_.has_property("recovers") ||
-            resources_of(trial_, cluster_).parameters->is("recovers", "off"))
-            return;
-        if (const auto failure = check_updates(trial_, cluster_, earlier_lines, bound_))
-            (void)give_up(workload->host.node, *failure);
+        if (!trial_.is_disturbed() || !goes_on()) return;
+        if (const auto failure = check_service(trial_, cluster_, earlier_lines_, bound_))
+            (void)give_up(workload != nullptr ? workload->host.node : cluster_.operations->machine,
+                          *failure);
     }
 
     /// Returns whether they have succeeded. The clients repeat them.
@@ -559,7 +552,8 @@ class recovery {
     supervised_resources& shared_ = resources_of(trial_, cluster_);
     note_cursor exits_{trial_};
     disk_supervisor supervisor_{trial_, cluster_};
-    std::string failed_exit_;  // describes the first one
+    std::string failed_exit_;        // describes the first one
+    std::size_t earlier_lines_ = 0;  // of the history, before the final calls
     bool is_decided_ = false;
     bool has_given_up_ = false;
     std::size_t watched_exits_ = 0;  // under a restart policy, up to the end of the last watch

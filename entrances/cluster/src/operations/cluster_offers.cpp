@@ -137,13 +137,9 @@ void offer_operations(cluster_offer& offer, const cluster_layout& cluster) {
         offer.draw_admin = [commands, servers](node_id server, random_source& random) {
             const auto& [name, line] = *std::next(
                 commands.begin(), static_cast<std::ptrdiff_t>(random.below(commands.size())));
-            const bool names_server =
-                line.is_local ||
-                joined(line.words, " ").find(std::string("${") + contact_placeholder + "}") !=
-                    std::string::npos;
             const auto host = std::ranges::find(servers, server, &network_host::node);
             word_list words{name};
-            if (names_server && host != servers.begin() && host != servers.end())
+            if (selects_server(line) && host != servers.begin() && host != servers.end())
                 words.push_back("server=" + host->name);
             return background_step(admin_command, std::move(words));
         };

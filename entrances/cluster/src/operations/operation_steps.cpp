@@ -149,7 +149,54 @@ command_definition change_step(const change_row& row, const shared_file& file) {
             .disturbs = true};
 }
 
+/// See service::attempt. It is no step, and a search does not count it.
+std::optional<std::string> attempt_admin(live_trial& trial, const cluster_layout& cluster,
+                                         const std::string& name, const std::string& server) {
+    supervised_resources& shared = resources_of(trial, cluster);
+    operator_state& state = *shared.operations;
+    const auto counts = shared.operation_counts;
+    const auto problem = std::make_shared<std::optional<std::string>>();
+    state.begin(cluster.operations->machine,
+                [=](cluster_operator& it) { *problem = it.administer(name, server); });
+    if (!trial.control()->run_until([&] { return problem->has_value(); }, time_for_jobs(cluster)))
+        throw bound_reached{"an `admin` command did not end"};
+    shared.operation_counts = counts;
+    return problem->value().empty() || state.has_failed_program ? std::nullopt : *problem;
+}
+
 }  // namespace
+
+bool selects_server(const operator_command& line) {
+    return line.is_local ||
+           joined(line.words, " ").find(std::string("${") + contact_placeholder + "}") !=
+               std::string::npos;
+}
+
+std::vector<service> admin_services(live_trial& trial, const cluster_layout& cluster) {
+    const std::set<node_id>& absent = resources_of(trial, cluster).absent;
+    const std::vector<network_host> servers = cluster.operated_servers();
+    std::vector<service> services;
+    for (const auto& [name, line] : cluster.operations->admin) {
+        service& entry = services.emplace_back();
+        entry.name = admin_command + (" " + name);
+        entry.changes_roles = true;
+        entry.attempt = [&trial, &cluster, own = name](const std::string& it) {
+            return attempt_admin(trial, cluster, own, it);
+        };
+        for (const network_host& each : servers) {
+            if (!absent.contains(each.node) && (entry.servers.empty() || selects_server(line)))
+                entry.servers.push_back(each.name);
+        }
+        for (const operation& each : trial.history()) {
+            if (each.command.name != admin_command || each.command.arguments.front() != name)
+                continue;
+            const std::string named =
+                selects_server(line) ? checked_admin_step(cluster, each.command).value() : "";
+            entry.usual_servers.push_back(present_server(servers, named, absent).name);
+        }
+    }
+    return services;
+}
 
 void add_operation_steps(application& app, const std::shared_ptr<const cluster_file>& file) {
     const cluster_layout& cluster = file->usual_layout();

@@ -11,6 +11,7 @@
 
 #include "cluster_file.hpp"
 #include "operator_state.hpp"
+#include "services.hpp"
 
 /// The operations of a cluster as steps of a schedule, and their place in a trial.
 namespace partita::detail {
@@ -35,5 +36,12 @@ void prepare_operations(const cluster_layout&, supervised_resources&);
 /// ended.
 [[nodiscard]] std::optional<operator_wait> await_operations(live_trial&, const cluster_layout&,
                                                             duration bound);
+
+/// Whether it matters for which server the command runs.
+[[nodiscard]] bool selects_server(const operator_command&);
+
+/// One for each `admin` line, whose usual servers are those that the steps have named. The trial and
+/// the cluster must outlive them. Requires: the file has operations, and all have ended.
+[[nodiscard]] std::vector<service> admin_services(live_trial&, const cluster_layout&);
 
 }  // namespace partita::detail

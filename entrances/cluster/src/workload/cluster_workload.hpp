@@ -65,6 +65,9 @@ struct cluster_workload {
     }
 };
 
+/// Whether there are several servers, and a call of the function goes to the one that it names.
+[[nodiscard]] bool selects_server(const cluster_workload&, const std::string& function);
+
 // Requests to the machine of the clients.
 
 /// A workloads::call that has passed all checks.

@@ -6,10 +6,8 @@
 #include <span>
 #include <utility>
 
-#include <partita/checkers/history_codec.hpp>
 #include <partita/schedules/excuses.hpp>
 #include <partita/text/duration.hpp>
-#include <partita/text/number.hpp>
 #include <partita/text/progress.hpp>
 #include <partita/trials/printed_history.hpp>
 #include <partita/workloads/final_reads.hpp>
@@ -18,82 +16,13 @@
 #include "cluster_workload.hpp"
 #include "operation_texts.hpp"
 #include "operations/operator_state.hpp"
+#include "prober.hpp"
 #include "workload_phases.hpp"
 
 namespace partita::detail {
 namespace {
 
 using namespace std::chrono_literals;
-
-/// The pause between two rounds of calls doubles, because each call may start a program.
-duration pause_after(std::uint64_t round) {
-    constexpr std::uint64_t doublings_max = 6;
-    return 500ms * (1 << std::min(round, doublings_max));
-}
-
-/// The operations of the workload's own clients.
-struct split_history {
-    client_history earlier;
-    client_history finals;
-
-    split_history(const trace& log, const cluster_workload& workload, std::size_t earlier_lines) {
-        for (client_operation& each :
-             printed_history(log, {}, {workload.host.node}).value_or(client_history{}))
-            (each.line <= earlier_lines ? earlier : finals).push_back(std::move(each));
-    }
-};
-
-/// Makes one call at a time, outside the history.
-class prober {
-   public:
-    prober(live_trial& trial, const cluster_layout& cluster)
-        : trial_(trial), workload_(*cluster.workload), notes_(trial) {}
-
-    struct answer {
-        std::optional<client_operation> operation;  ///< nothing unless its outcome is ok
-        std::string error;
-    };
-
-    [[nodiscard]] answer call(workloads::call probe, const std::string& server) {
-        if (is_decided()) return {};
-        probe.server = server;
-        if (probe.process == 1) {
-            request(trial_, {workload_.host.node}, start_probe{message_for(probe)});
-        } else {
-            request(trial_, {workload_.host.node},
-                    probe_process{message_for(probe), probe.process});
-        }
-        answer_.reset();
-        if (!trial_.control()->run_until([this] { return is_decided() || answer_; },
-                                         workload_.timeout + 1s)) {
-            trial_.take("wait 1ms");  // throws if the trial has ended
-            throw bound_reached{"the clients of the workload did not end their operations"};
-        }
-        if (!answer_) return {};
-        client_operation operation = parse_history(answer_->lines, "").value().front();
-        if (operation.outcome != response_kind::ok) return {std::nullopt, answer_->reason};
-        return {std::move(operation), ""};
-    }
-
-    /// Whether a program has failed or has broken the rules, which is the better finding.
-    [[nodiscard]] bool is_decided() {
-        notes_.advance([this](const trace& log, const traced_event& event) {
-            if (auto note = note_in<probe_answer>(log, event)) answer_ = std::move(note);
-            const auto end = note_in<program_exit>(log, event);
-            is_decided_ = is_decided_ || note_in<unexpected_result>(log, event) ||
-                          note_in<adapter_mistake>(log, event) ||
-                          (end && end->is_failure && trial_.control()->has_property("exits"));
-        });
-        return is_decided_;
-    }
-
-   private:
-    live_trial& trial_;
-    const cluster_workload& workload_;
-    note_cursor notes_;
-    std::optional<probe_answer> answer_;
-    bool is_decided_ = false;
-};
 
 /// Repeats the final reads on each server until all that answer have the same, complete data.
 class final_read_check {
@@ -110,7 +39,7 @@ class final_read_check {
         if (finals.empty() || finals.back().outcome != response_kind::ok) return std::nullopt;
         const bool may_be_stale = workloads::allows_stale_final_reads(*workload_.checker);
         const workloads::workload& row = workload_.row();
-        const std::vector<workloads::call> calls = calls_of_history();
+        const std::vector<workloads::call> calls = calls_so_far(trial_, workload_);
         reads_ = row.final_calls(row, calls);
         if (workload_.converges && workload_.place == operation_place::adapter) find_copies(calls);
         // Calls that change the store cannot be repeated.
@@ -124,18 +53,6 @@ class final_read_check {
    private:
     /// Stands for whichever server answers, if the servers are not compared.
     static inline const std::string any_server;
-
-    [[nodiscard]] std::vector<workloads::call> calls_of_history() const {
-        std::vector<workloads::call> calls;
-        for (const auto& each : trial_.trace().notes<watch_call>())
-            calls.push_back(call_for(workload_, each.value.call));
-        for (const operation& each : trial_.history()) {
-            if (each.command.name == workloads::call_command)
-                calls.push_back(
-                    workloads::parse_call(workload_.row(), each.command.arguments).value());
-        }
-        return calls;
-    }
 
     /// Each copy of an adapter has a state of its own, as a server does.
     void find_copies(const std::vector<workloads::call>& calls) {
@@ -164,19 +81,10 @@ class final_read_check {
         return broken_promise{"lost write", std::move(*text)};
     }
 
-    /// Not empty: the last server cannot leave.
-    [[nodiscard]] word_list present_servers() const {
-        const std::set<node_id>& absent = resources_of(trial_, cluster_).absent;
-        word_list names;
-        for (const network_host& each : workload_.servers) {
-            if (!absent.contains(each.node)) names.push_back(each.name);
-        }
-        return names;
-    }
-
     [[nodiscard]] std::optional<broken_promise> repeat_reads() {
         const bool compares = workload_.converges && workload_.can_compare_servers;
-        word_list servers = compares ? present_servers() : word_list{any_server};
+        word_list servers = compares ? present_servers(workload_, resources_of(trial_, cluster_))
+                                     : word_list{any_server};
         // The first process gets its name, so that a difference can be explained.
         if (!compares && !copies_.empty()) servers = {workload_.servers.front().name};
         for (const auto& [name, copy] : copies_) servers.push_back(name);
@@ -348,17 +256,6 @@ class final_read_check {
     std::map<std::string, adapter_copy> copies_;     // by the name that stands for a server above
 };
 
-/// The clients that must release a lock, so that it is free.
-std::set<std::uint32_t> preparing_clients(const cluster_workload& workload,
-                                          const client_history& earlier) {
-    const workloads::workload& row = workload.row();
-    if (row.preparation.empty()) return {};
-    std::set<std::uint32_t> clients{1};
-    if (!row.at(row.preparation).needs_owner) return clients;
-    for (const client_operation& each : earlier) clients.insert(workload.client_of(each.process));
-    return clients;
-}
-
 }  // namespace
 
 void await_outage_watch(live_trial& trial, const cluster_layout& cluster) {
@@ -395,51 +292,6 @@ void check_final_reads(live_trial& trial, const cluster_layout& cluster,
     act_on(trial, cluster.workload->host.node,
            [problem](fiber_context& self) { self.note(*problem); });
     trial.take("wait 1ms");  // lets the fiber run
-}
-
-std::optional<recovery_failure> check_updates(live_trial& trial, const cluster_layout& cluster,
-                                              std::size_t earlier_lines, duration bound) {
-    const cluster_workload& workload = *cluster.workload;
-    const workloads::workload& row = workload.row();
-    const std::string& function = row.operations.front().function;
-    const split_history history(trial.trace(), workload, earlier_lines);
-    // The last final call of a lock is such an update.
-    if (std::ranges::any_of(row.final_calls(row, {}), workloads::is_update) &&
-        !history.finals.empty() && history.finals.back().function == function &&
-        workloads::is_acknowledged(history.finals.back()))
-        return std::nullopt;
-    const auto may_refuse = [&] {
-        // A written client, even a final one, may hold the lock, or have taken the money.
-        return row.must_accept == nullptr || !row.must_accept(history.finals) ||
-               (workload.process_offset != 0 &&
-                resources_of(trial, cluster)
-                    .excuses.grant(excuse::own_clients, "a refused `" + function + "`"));
-    };
-
-    prober store(trial, cluster);
-    std::uint64_t last_unique = 20'000;  // beyond those of the steps and of the outage_watch
-    const time_point limit = later(trial.control()->now(), bound);
-    for (std::uint64_t attempt = 0;; ++attempt) {
-        const std::string& server = workload.servers[attempt % workload.servers.size()].name;
-        for (const std::uint32_t client : preparing_clients(workload, history.earlier))
-            (void)store.call({.operation = &row.at(row.preparation), .client = client}, server);
-        const prober::answer answer = store.call(workloads::draw_probe(row, last_unique), server);
-        refuse_bad_answers(trial.trace(), trial.is_disturbed());
-        if (store.is_decided() ||
-            (answer.operation && (workloads::is_acknowledged(*answer.operation) || may_refuse())))
-            return std::nullopt;
-        const duration time_left = limit - trial.control()->now();
-        const bool has_tried_all = (attempt + 1) % workload.servers.size() == 0;
-        if (!has_tried_all) continue;
-        if (time_left <= 0s) {
-            return recovery_failure{
-                "updates fail", "no `" + function + "` succeeded within " + time_in_words(bound) +
-                                    " after the faults had ended, in " +
-                                    counted(attempt + 1, "attempt") + "; in the last, " +
-                                    (answer.operation ? "the store refused" : answer.error)};
-        }
-        wait_in_pieces(trial, std::min(pause_after(attempt / workload.servers.size()), time_left));
-    }
 }
 
 }  // namespace partita::detail

@@ -1,12 +1,10 @@
 #pragma once
 
 #include <cstddef>
-#include <optional>
 
 #include <partita/trials/live_trial.hpp>
 
 #include "cluster_layout.hpp"
-#include "recovery.hpp"
 
 /// What each generated workload checks at the end of a trial, at every consistency level. The calls
 /// for that are no part of the history, so they cannot change what its checker says. All functions
@@ -21,11 +19,5 @@ void await_outage_watch(live_trial&, const cluster_layout&);
 /// differs from another. Requires: the final calls have ended, and began after `earlier_lines`
 /// lines of the history.
 void check_final_reads(live_trial&, const cluster_layout&, std::size_t earlier_lines);
-
-/// Returns a failure if no server takes an update within the bound, or refuses it for a reason.
-/// Requires: the final calls have ended, and began after `earlier_lines` lines of the history.
-[[nodiscard]] std::optional<recovery_failure> check_updates(live_trial&, const cluster_layout&,
-                                                            std::size_t earlier_lines,
-                                                            duration bound);
 
 }  // namespace partita::detail

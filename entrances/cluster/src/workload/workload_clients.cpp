@@ -158,6 +158,7 @@ void workload_clients::begin_first_read(context& self) {
 
 void workload_clients::begin_final_calls(context& self, duration time_max) {
     const workloads::workload& row = workload_.row();
+    resources_.served.clear();
     // A queue that returns more elements than it was given has failed its check, unless it may
     // repeat them.
     const std::size_t copies_max = row.consistency == "at-least-once" ? 8 : 1;

@@ -292,10 +292,8 @@ void complete_promises(workload_draft& draft) {
     constexpr duration usual_catch_up_time = 60s;
     cluster_workload& workload = draft.workload;
     const workloads::workload& row = workload.row();
-    const auto command =
-        workload.commands.find(row.final_calls(row, {}).front().operation->function);
-    if (command == workload.commands.end() || uses_placeholder(command->second, server_placeholder))
-        workload.can_compare_servers = !workload.repertoire.servers.empty();
+    workload.can_compare_servers =
+        selects_server(workload, row.final_calls(row, {}).front().operation->function);
     // `settle` says how long the servers may need.
     workload.catch_up_time =
         draft.catch_up_time.value_or(draft.settle_time ? duration{0} : usual_catch_up_time);
@@ -372,6 +370,13 @@ result<std::optional<duration>> promised_time(const layout_builder& builder,
 }
 
 }  // namespace
+
+bool selects_server(const cluster_workload& workload, const std::string& function) {
+    const auto command = workload.commands.find(function);
+    return !workload.repertoire.servers.empty() &&
+           (command == workload.commands.end() ||
+            uses_placeholder(command->second, server_placeholder));
+}
 
 result<void> apply_adapter(layout_builder& builder, const cluster_line& line) {
     workload_draft& draft = draft_of(builder);

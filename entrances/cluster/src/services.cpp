@@ -1,0 +1,190 @@
+#include "services.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <set>
+
+#include <partita/schedules/excuses.hpp>
+
+#include "cluster_control.hpp"
+#include "operations/operation_steps.hpp"
+#include "workload/prober.hpp"
+#include "workload/service_checks.hpp"
+#include "workload/workload_phases.hpp"
+
+namespace partita::detail {
+namespace {
+
+/// Weakens the entry of the service to what one more attempt on each server shows.
+void narrow(undisturbed_facts& facts, const service& subject) {
+    const auto successes = std::ranges::count_if(
+        subject.servers, [&](const std::string& it) { return !subject.attempt(it); });
+    if (successes == 0) {
+        facts.services.erase(subject.name);
+    } else if (facts.services.contains(subject.name) &&
+               (successes == 1 || successes < std::ssize(subject.servers))) {
+        facts.services.at(subject.name).clear();
+    }
+}
+
+/// The attempts of one service after the faults.
+class service_check {
+   public:
+    service_check(const service& subject, const supervised_resources& shared) : service_(subject) {
+        for (const auto& [function, server] : shared.served) {
+            if (function == subject.name)
+                working_.insert(subject.servers.size() == 1 ? subject.servers.front() : server);
+        }
+    }
+
+    /// Ends at the first error.
+    [[nodiscard]] bool works_as_usual() {
+        return std::ranges::all_of(service_.usual_servers, [this](const std::string& it) {
+            return working_.contains(it) || try_on(it);
+        });
+    }
+
+    /// `required`: an entry of undisturbed_facts::services.
+    [[nodiscard]] bool works_in_next_round(const std::set<std::string>& required) {
+        for (const std::string& each : service_.servers) {
+            if (!first_missing(required)) break;
+            if (service_.changes_roles || !working_.contains(each)) (void)try_on(each);
+        }
+        return !first_missing(required);
+    }
+
+    /// Requires: the last round has failed.
+    [[nodiscard]] recovery_failure failure(const std::set<std::string>& required,
+                                           duration bound) const {
+        const std::string server = first_missing(required).value();
+        const std::string attempts = "no `" + service_.name + "` succeeded" +
+                                     (working_.empty() ? "" : " on " + server) + " within " +
+                                     time_in_words(bound) + " after the faults had ended";
+        const std::string error = "; in the last attempt, " + errors_.at(server);
+        if (working_.empty())
+            return {"operation fails", attempts + ", although it works without faults" + error};
+        return {"server does not serve",
+                attempts + ", although it works on every server without faults" + error};
+    }
+
+   private:
+    bool try_on(const std::string& server) {
+        const std::optional<std::string> error = service_.attempt(server);
+        if (error) {
+            errors_[server] = *error;
+        } else {
+            working_.insert(server);
+        }
+        return !error;
+    }
+
+    [[nodiscard]] std::optional<std::string> first_missing(
+        const std::set<std::string>& required) const {
+        for (const std::string& each : service_.servers) {
+            if (working_.empty() || (required.contains(each) && !working_.contains(each)))
+                return each;
+        }
+        return std::nullopt;
+    }
+
+    const service& service_;
+    std::set<std::string> working_;
+    std::map<std::string, std::string> errors_;  // the last, by server
+};
+
+/// What an operator can switch off, or can do only once, is not expected of a system after faults.
+void measure_services(live_trial& trial, const std::vector<service>& services,
+                      undisturbed_facts& result) {
+    undisturbed_facts facts = result;
+    for (const service& each : services)
+        facts.services[each.name] = {each.servers.begin(), each.servers.end()};
+    const auto measure_functions = [&] {
+        for (const service& each : services) {
+            if (!each.changes_roles) narrow(facts, each);
+        }
+    };
+    measure_functions();
+    for (const bool is_first_pass : {true, false}) {
+        for (const service& each : services) {
+            if (!each.changes_roles) continue;
+            if (!is_first_pass) narrow(facts, each);
+            trial.take("wait 1s");
+            narrow(facts, each);
+            trial.take("wait 5s");  // it may go on in the background
+            if (is_first_pass) measure_functions();
+        }
+    }
+    // After the exit of a program, no attempt has an error.
+    const auto has_failed = [](const auto& it) { return it.value.is_failure; };
+    if (std::ranges::none_of(trial.trace().notes<program_exit>(), has_failed)) result = facts;
+}
+
+std::vector<service> services_of(live_trial& trial, const cluster_layout& cluster,
+                                 std::size_t earlier_lines, bool with_admin) {
+    std::vector<service> services;
+    if (cluster.workload) services = services_of_workload(trial, cluster, earlier_lines);
+    if (cluster.operations && with_admin)
+        std::ranges::move(admin_services(trial, cluster), std::back_inserter(services));
+    return services;
+}
+
+/// Lost data is the worse failure, but the property `recovers` is checked first.
+bool has_wrong_history(live_trial& trial, const cluster_layout& cluster) try {
+    const std::vector<node_id> none;
+    const evidence facts{.settings = *resources_of(trial, cluster).parameters,
+                         .history = trial.history(),
+                         .trace = trial.trace(),
+                         .nodes = none,
+                         .crashed = none,
+                         .down = none,
+                         .is_disturbed = true};
+    return trial.control()->has_property("history") &&
+           ((cluster.workload && with_review({}, *cluster.workload, facts.trace)) ||
+            check_histories(cluster.checks, "history", {}, facts, false));
+} catch (const bound_reached&) {
+    return false;  // the checker cannot decide
+}
+
+}  // namespace
+
+void measure_if_undisturbed(live_trial& trial, const cluster_layout& cluster,
+                            std::size_t earlier_lines) {
+    const trial_lab& lab = *resources_of(trial, cluster).lab;
+    if (lab.task == nullptr || lab.task->skip) return;
+    lab.task->facts = {lab.effort() - lab.setup_effort, trial.control()->now() - lab.setup_time};
+    measure_services(trial, services_of(trial, cluster, earlier_lines, true), lab.task->facts);
+}
+
+std::optional<recovery_failure> check_service(live_trial& trial, const cluster_layout& cluster,
+                                              std::size_t earlier_lines, duration bound) {
+    supervised_resources& shared = resources_of(trial, cluster);
+    if (!trial.control()->has_property("recovers") || shared.parameters->is("recovers", "off"))
+        return std::nullopt;
+    if (auto failure =
+            cluster.workload ? check_updates(trial, cluster, earlier_lines, bound) : std::nullopt)
+        return failure;
+    // Without its excuse, even a failed attempt of this check would be a violation.
+    const bool with_admin = (shared.has_fault_step || trial.control()->deviations_met() != 0 ||
+                             shared.last_operation != time_point{}) &&
+                            !refused_excuses::parse(shared.parameters->value(no_excuse_parameter))
+                                 .value()
+                                 .contains(excuse::admin_failure);
+    for (const service& each : services_of(trial, cluster, earlier_lines, with_admin)) {
+        const time_point limit = later(trial.control()->now(), bound);
+        service_check check(each, shared);
+        if (check.works_as_usual()) continue;
+        const undisturbed_facts usual = shared.lab->undisturbed();
+        if (!usual.services.contains(each.name)) continue;
+        const std::set<std::string>& required = usual.services.at(each.name);
+        for (std::uint64_t round = 0; !check.works_in_next_round(required); ++round) {
+            if (round == 0 && has_wrong_history(trial, cluster)) return std::nullopt;
+            const duration time_left = limit - trial.control()->now();
+            if (time_left <= duration{0}) return check.failure(required, bound);
+            wait_in_pieces(trial, std::min(pause_after(round), time_left));
+        }
+    }
+    return std::nullopt;
+}
+
+}  // namespace partita::detail
