@@ -28,10 +28,9 @@ type call struct {
 }
 
 type answer struct {
-	Type   string `json:"type,omitempty"`
-	Error  string `json:"error,omitempty"`
-	Leader string `json:"leader,omitempty"`
-	Value  *int64 `json:"value,omitempty"`
+	Type  string `json:"type,omitempty"`
+	Error string `json:"error,omitempty"`
+	Value any    `json:"value,omitempty"`
 }
 
 func (s *server) serveClient(connection net.Conn) {
@@ -57,7 +56,9 @@ func (s *server) begin(request call) {
 		s.node.TransferLeader(s.id)
 		request.answers <- answer{}
 	case status.Lead != s.id && request.Function != "health":
-		request.answers <- answer{Type: "fail", Leader: hostOf(status.Lead)}
+		// Partita may see this answer, and allows no other members at its top level.
+		hint := map[string]string{"leader": hostOf(status.Lead)}
+		request.answers <- answer{Type: "fail", Value: hint}
 	default:
 		s.callCount++
 		request.start = time.Now()
@@ -99,7 +100,7 @@ func (s *server) complete(name string) {
 	var result answer
 	request := s.calls[name]
 	if value, exists := s.state.Values[request.Key]; exists && request.Function == "get" {
-		result.Value = &value
+		result.Value = value
 	}
 	s.reply(name, result)
 }
