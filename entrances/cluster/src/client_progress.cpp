@@ -142,7 +142,7 @@ command_definition operations_command(std::shared_ptr<const cluster_file> file) 
         if (const auto count = awaited_operations(request))
             client_progress(trial, *file->layout(parameters)).wait(*count);
     };
-    return {.usage = "operations N|all",
+    return {.usage = std::string(operations_step_name) + " N|all",
             .about = "waits until the clients have had N more answers, or have ended",
             .run = progress_command{check, wait},
             .on_node = false,

@@ -145,7 +145,7 @@ class cluster_actor final : public operated_actor {
         } else if (type == message_type_of<restart_timeout>) {
             restart_if_disk_works(self);
         } else {
-            if (carries_data(type)) count_data(self);
+            if (carries_data(type)) count_data(self, message.source.node);
             return process_actor::on_envelope(self, message);
         }
         return handling::handled;
@@ -209,8 +209,9 @@ class cluster_actor final : public operated_actor {
         if (!is_in_setup) apply_late_seed();
     }
 
-    void count_data(context& self) {
+    void count_data(context& self, node_id sender) {
         supervised_resources& shared = resources_;
+        if (clients_) shared.last_answerer = sender;
         // The packets of a long reply arrive together.
         const bool is_new = std::exchange(shared.last_data[self.node()], self.now()) != self.now();
         if (is_new && host().role == host_role::client) ++shared.replies;

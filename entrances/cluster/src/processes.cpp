@@ -28,6 +28,7 @@
 #include "cluster_control.hpp"
 #include "cluster_file.hpp"
 #include "containers/host_state.hpp"
+#include "examination_steps.hpp"
 #include "loop_pauses.hpp"
 #include "noted_excuses.hpp"
 #include "operations/cluster_offers.hpp"
@@ -408,6 +409,7 @@ application runnable_cluster(const shared_file& file) {
     if (usual.workload) add_workload(app, *usual.workload);
     if (usual.operations) add_operation_steps(app, file);
     if (!usual.test_nodes().empty()) add_tests(app, usual);
+    add_examination_steps(app, file);
     app.containers = usual.containers();
     app.cluster_offer = offer_of(usual);
     // All other functions get only settings that have passed this one, so their layout is valid.

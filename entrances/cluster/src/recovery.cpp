@@ -79,7 +79,9 @@ class recovery {
         : trial_(trial), control_(*trial.control()), cluster_(cluster), bound_(bound) {}
 
     void run() {
-        run_watched([this] { run_clients(); });
+        has_given_up_ =
+            !trial_.trace().notes<recovery_failure>().empty() && shared_.work_before_examination;
+        if (!has_given_up_) run_watched([this] { run_clients(); });
         if (!has_given_up_) measure_if_undisturbed(trial_, cluster_, earlier_lines_);
         // A server may begin to fail only after it has been watched.
         if (goes_on() && trial_.trace().notes<policy_exit>().size() != watched_exits_)
@@ -91,6 +93,15 @@ class recovery {
     bool run_servers() {
         end_faults();
         return wait_for_healthy_servers();
+    }
+
+    bool run_for(const std::function<std::optional<recovery_failure>()>& work) {
+        run_watched([&] {
+            trial_.settle();  // waits for delayed packets
+            if (!wait_for_operations() || !wait_for_healthy_servers()) return;
+            if (const auto failure = work()) (void)give_up(cluster_.workload->host.node, *failure);
+        });
+        return goes_on();
     }
 
    private:
@@ -564,6 +575,11 @@ class recovery {
 
 bool recover_servers(live_trial& trial, const cluster_layout& cluster, duration bound) {
     return recovery(trial, cluster, bound).run_servers();
+}
+
+bool recover_for(live_trial& trial, const cluster_layout& cluster, duration bound,
+                 const std::function<std::optional<recovery_failure>()>& work) {
+    return recovery(trial, cluster, bound).run_for(work);
 }
 
 void finish_cluster(live_trial& trial, const cluster_layout& cluster, duration bound) {

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <functional>
+#include <optional>
 #include <string>
 
 #include <partita/trials/live_trial.hpp>
@@ -30,5 +32,10 @@ void finish_cluster(live_trial&, const cluster_layout&, duration bound);
 /// Ends the faults and waits only for the servers. Returns false if it has noted a
 /// recovery_failure. The caller must look for servers that have exited.
 [[nodiscard]] bool recover_servers(live_trial&, const cluster_layout&, duration bound);
+
+/// The same between two steps, also for the operations of the cluster. It then calls `work`, and
+/// notes the failure that this returns. Requires: the cluster has a workload.
+[[nodiscard]] bool recover_for(live_trial&, const cluster_layout&, duration bound,
+                               const std::function<std::optional<recovery_failure>()>& work);
 
 }  // namespace partita::detail

@@ -124,6 +124,7 @@ void driver::run() {
     guard([&] {
         set_up();
         for (step_ = 0; step_ < schedule_.steps.size(); ++step_) {
+            if (has_ended_steps_) continue;
             if (ended() || !finish_background(false)) return;
             if (marks_steps) output.step_starts.push_back(venue_.trace().size());
             output.steps_taken = step_ + 1;
@@ -187,6 +188,16 @@ bool driver::execute(const prepared_step& each) {
     return run_command(std::get<prepared_command>(each));
 }
 
+void driver::wait_for(const progress_command& progress, const command& request) {
+    const bool was_within_step = std::exchange(is_within_step_, true);
+    try {
+        progress.wait(*this, request, schedule_.settings);
+    } catch (const steps_ended&) {
+        has_ended_steps_ = true;
+    }
+    is_within_step_ = was_within_step;
+}
+
 bool driver::run_command(const prepared_command& command) {
     command_text = command.text;
     const open_command entry{
@@ -197,7 +208,7 @@ bool driver::run_command(const prepared_command& command) {
     }
     if (command.definition->effect == command_effect::progress && control() != nullptr) {
         if (const auto* const progress = command.definition->run.target<progress_command>())
-            progress->wait(*this, command.command, schedule_.settings);
+            wait_for(*progress, command.command);
     }
     auto record = venue_.finish(entry.handle);
     return !ended() && apply_response(entry, std::move(record));

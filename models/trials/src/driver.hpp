@@ -15,6 +15,8 @@
 
 namespace partita::detail {
 
+struct progress_command;
+
 /// Returns the outcome for an invalid schedule.
 [[nodiscard]] outcome invalid_outcome(const schedule&, const error&);
 
@@ -61,6 +63,7 @@ class driver final : private live_trial {
     [[nodiscard]] bool execute(const prepared_step&);
     [[nodiscard]] bool take_written(const prepared_step&);
     [[nodiscard]] bool run_command(const prepared_command&);
+    void wait_for(const progress_command&, const command&);
     [[nodiscard]] bool finish_background(bool all);
     [[nodiscard]] bool apply_response(const open_command&, std::optional<operation>);
     [[nodiscard]] bool check(std::span<const property>, bool all);
@@ -81,7 +84,8 @@ class driver final : private live_trial {
     bool disturbed_ = false;
     bool is_in_prologue_ = false;
     bool has_run_epilogue_ = false;
-    bool is_within_step_ = false;  // the steps of take() count as the current step of the schedule
+    bool is_within_step_ = false;   // the steps of take() count as the current step of the schedule
+    bool has_ended_steps_ = false;  // see steps_ended
     std::vector<open_command> background_;
 };
 

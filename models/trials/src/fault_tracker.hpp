@@ -34,6 +34,7 @@ class fault_tracker {
                 faults.has_only_errors = false;
             }
         }
+        faults.has_lasting = !faults.has_only_errors || !injector.active().empty();
         faults.has_any = !faults.nodes.empty();
         if (shared.operated) faults.nodes.insert(*shared.operated);
         return faults;

@@ -385,7 +385,7 @@ class trial_run final : private venue, private trial_control {
             if (resources_.lab != nullptr) resources_.lab->end_setup(steps_start_);
         }
         if (allowed) beginning_.end_setup();
-        gate_.is_open = allowed;
+        gate_.is_open = allowed && !resources_.work_before_examination;
         if (!allowed) nemesis_.waits().end_all();
         if (!allowed && attachment_) attachment_->end_deviations();
     }

@@ -113,6 +113,11 @@ struct probe_process {
     std::uint32_t process = 0;
 };
 PARTITA_MESSAGE(probe_process, call, process)
+/// The same for a read that is a part of the history, as a process that has made no other call.
+struct start_recorded_read {
+    start_operation call;
+};
+PARTITA_MESSAGE(start_recorded_read, call)
 /// watch_end follows when the outage_watch has nothing more to find out about the current faults.
 struct await_watch {};
 PARTITA_MESSAGE(await_watch)
@@ -195,7 +200,7 @@ struct broken_promise {
     std::string explanation;
 };
 PARTITA_MESSAGE(broken_promise, kind, explanation)
-/// The outage_watch has handed a call to its client, as a step does.
+/// The outage_watch or a step `reads` has added a call to the history, as a step `op` does.
 struct watch_call {
     start_operation call;
 };

@@ -52,6 +52,13 @@ prober::answer prober::call(workloads::call probe, const std::string& server) {
     return await_answer();
 }
 
+prober::answer prober::call_on_record(workloads::call read, const std::string& server) {
+    if (is_decided()) return {};
+    read.server = server;
+    request(trial_, {workload_.host.node}, start_recorded_read{message_for(read)});
+    return await_answer();
+}
+
 prober::answer prober::await_answer() {
     answer_.reset();
     if (!trial_.control()->run_until([this] { return is_decided() || answer_; },

@@ -39,6 +39,8 @@ class prober {
     };
 
     [[nodiscard]] answer call(workloads::call, const std::string& server);
+    /// The same for a read that the history has too; see start_recorded_read.
+    [[nodiscard]] answer call_on_record(workloads::call, const std::string& server);
     /// Whether a program has failed or has broken the rules, which is the better finding.
     [[nodiscard]] bool is_decided();
 

@@ -50,6 +50,17 @@ class final_read_check {
         return repeat_reads();
     }
 
+    /// Without final calls: judges these reads, and repeats them only if they lack an update.
+    [[nodiscard]] std::optional<broken_promise> run_early(
+        const std::vector<client_history>& answers) {
+        if (std::ranges::none_of(
+                answers, [this](const client_history& it) { return lost_in(it).has_value(); }))
+            return std::nullopt;
+        wait_in_pieces(trial_, workload_.settle_time);
+        reads_ = workload_.row().final_calls(workload_.row(), calls_so_far(trial_, workload_));
+        return repeat_reads();
+    }
+
    private:
     /// Stands for whichever server answers, if the servers are not compared.
     static inline const std::string any_server;
@@ -89,7 +100,8 @@ class final_read_check {
         if (!compares && !copies_.empty()) servers = {workload_.servers.front().name};
         for (const auto& [name, copy] : copies_) servers.push_back(name);
         // The final calls go to the first server, until one of them fails.
-        const bool has_first = !compares || history_.finals.size() == reads_.size();
+        const bool has_first =
+            !history_.finals.empty() && (!compares || history_.finals.size() == reads_.size());
         for (const client_operation& each : has_first ? history_.finals : client_history{}) {
             if (each.outcome == response_kind::ok) answers_[servers.front()].push_back(each);
         }
@@ -256,6 +268,17 @@ class final_read_check {
     std::map<std::string, adapter_copy> copies_;     // by the name that stands for a server above
 };
 
+/// Returns whether there is one.
+bool note_problem(live_trial& trial, const cluster_layout& cluster,
+                  const std::optional<broken_promise>& problem) {
+    refuse_bad_answers(trial.trace(), trial.is_disturbed());
+    if (!problem) return false;
+    act_on(trial, cluster.workload->host.node,
+           [problem](fiber_context& self) { self.note(*problem); });
+    trial.take("wait 1ms");  // lets the fiber run
+    return true;
+}
+
 }  // namespace
 
 void await_outage_watch(live_trial& trial, const cluster_layout& cluster) {
@@ -263,7 +286,9 @@ void await_outage_watch(live_trial& trial, const cluster_layout& cluster) {
     constexpr int outages_max = 8;
     const cluster_workload& workload = *cluster.workload;
     trial_control& control = *trial.control();
-    if (!workload.outage_max || !control.has_property(availability_property)) return;
+    if (!workload.outage_max || resources_of(trial, cluster).work_before_examination ||
+        !control.has_property(availability_property))
+        return;
     control.allow_deviations(false);
     const std::size_t earlier_events = trial.trace().size();
     request<await_watch>(trial, {workload.host.node});
@@ -286,12 +311,14 @@ void check_final_reads(live_trial& trial, const cluster_layout& cluster,
     if (!trial.control()->has_property("history")) return;
     // Without a fault, reads that never find anything are more likely a mistake in the file.
     if (!trial.is_disturbed() && !trial.trace().notes<workload_objection>().empty()) return;
-    const auto problem = final_read_check(trial, cluster, earlier_lines).run();
-    refuse_bad_answers(trial.trace(), trial.is_disturbed());
-    if (!problem) return;
-    act_on(trial, cluster.workload->host.node,
-           [problem](fiber_context& self) { self.note(*problem); });
-    trial.take("wait 1ms");  // lets the fiber run
+    (void)note_problem(trial, cluster, final_read_check(trial, cluster, earlier_lines).run());
+}
+
+bool check_early_reads(live_trial& trial, const cluster_layout& cluster,
+                       const std::vector<client_history>& answers) {
+    return !trial.control()->has_property("history") ||
+           !note_problem(trial, cluster,
+                         final_read_check(trial, cluster, SIZE_MAX).run_early(answers));
 }
 
 }  // namespace partita::detail

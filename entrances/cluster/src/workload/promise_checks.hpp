@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <vector>
 
 #include <partita/trials/live_trial.hpp>
 
@@ -19,5 +20,10 @@ void await_outage_watch(live_trial&, const cluster_layout&);
 /// differs from another. Requires: the final calls have ended, and began after `earlier_lines`
 /// lines of the history.
 void check_final_reads(live_trial&, const cluster_layout&, std::size_t earlier_lines);
+
+/// The same before the final calls, given what each server has returned for their reads. Returns
+/// false after such a note. Requires: no fault lasts, and the clients are idle.
+[[nodiscard]] bool check_early_reads(live_trial&, const cluster_layout&,
+                                     const std::vector<client_history>& answers);
 
 }  // namespace partita::detail

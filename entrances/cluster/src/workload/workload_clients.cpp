@@ -42,6 +42,7 @@ operation_answer error_answer(std::string reason, response_kind outcome = respon
 }  // namespace
 
 void workload_clients::start(context& self) {
+    resources_.has_open_calls = [this] { return is_busy(); };
     is_watching_ = workload_.outage_max.has_value();
     if (is_watching_) self.send_after(watch_period, watch_timeout{});
 }
@@ -57,6 +58,13 @@ bool workload_clients::receive(context& self, const envelope& message) {
         add(self, std::move(request));
     } else if (type == message_type_of<start_probe>) {
         begin_probe(self, content_of<start_probe>(message).call, 1);
+    } else if (type == message_type_of<start_recorded_read>) {
+        const start_operation read = content_of<start_recorded_read>(message).call;
+        self.note(watch_call{read});
+        is_probe_recorded_ = true;
+        // No session links it to another call, which may have reached another replica.
+        ++clients_[outage_watch::client].unknown_outcomes;
+        begin_probe(self, read, 1);
     } else if (type == message_type_of<probe_process>) {
         const auto content = content_of<probe_process>(message);
         begin_probe(self, content.call, content.process);
@@ -73,6 +81,7 @@ bool workload_clients::receive(context& self, const envelope& message) {
             on_timeout(self, *caller);
     } else if (type == message_type_of<op_reply>) {
         const auto reply = content_of<op_reply>(message);
+        resources_.last_answerer = message.source.node;
         on_adapter_answer(self);  // even a late one shows that it flushes its output
         if (client* const caller = caller_of(reply.serial)) on_reply(self, *caller, reply.text);
     } else if (type == message_type_of<op_error>) {
@@ -120,7 +129,7 @@ void workload_clients::begin_probe(context& self, const start_operation& message
 }
 
 void workload_clients::continue_watch(context& self) {
-    if (!is_watching_) return;
+    if (!is_watching_ || resources_.work_before_examination) return;
     const current_faults faults = resources_.faults();
     const auto is_idle = [this](std::uint32_t number) {
         return !clients_[number].open && clients_[number].waiting.empty();
@@ -189,7 +198,7 @@ void workload_clients::begin_next(context& self, client& caller) {
     for (auto& [number, each] : clients_) {
         if (each.open && &each != &caller) each.open->is_alone = caller.open->is_alone = false;
     }
-    if (!is_probing_)
+    if (!is_probing_ || is_probe_recorded_)
         record_event(self, workloads::invocation_line(caller.open->request, process_of(caller)));
     hand_over(self, caller);
 }
@@ -360,6 +369,10 @@ void workload_clients::complete(context& self, client& caller, const operation_a
         resources_.served.emplace(request.operation->function, request.server);
     }
     if (std::exchange(is_probing_, false)) {
+        if (is_probe_recorded_)
+            record_event(
+                self, workloads::response_line(request, process_of(caller), outcome, result.value));
+        is_probe_recorded_ = false;
         answer_probe(self, caller, result);
     } else {
         record_end(self, caller, result);
@@ -387,7 +400,7 @@ void workload_clients::record_end(context& self, client& caller,
     if (result.outcome == response_kind::unknown) ++caller.unknown_outcomes;
     if (is_ok && workloads::is_update(request)) resources_.has_acknowledged = true;
     ended_.push_back(result);
-    if (final_) return;
+    if (final_ || resources_.work_before_examination) return;
     const auto outage = watch_.count({request, caller.open->begin, self.now(),
                                       is_ok ? std::nullopt : std::optional(result.error)},
                                      resources_.faults());
@@ -460,9 +473,13 @@ void workload_clients::record_event(context& self, const std::string& line) cons
     self.note(history_line{line});
 }
 
+bool workload_clients::is_busy() const {
+    return std::ranges::any_of(
+        clients_, [](const auto& it) { return it.second.open || it.second.is_pausing; });
+}
+
 void workload_clients::exit_if_idle(context& self) {
-    const auto is_busy = [](const auto& it) { return it.second.open || it.second.is_pausing; };
-    if (!notes_exit_ || std::ranges::any_of(clients_, is_busy)) return;
+    if (!notes_exit_ || is_busy()) return;
     notes_exit_ = false;
     const std::optional<final_phase> phase = std::exchange(final_, std::nullopt);
     if (phase && phase->is_first_read) return self.note(setup_done{});
@@ -475,6 +492,9 @@ void workload_clients::exit_if_idle(context& self) {
 
 /// Requires: it has an open call.
 std::int64_t workload_clients::process_of(const client& caller) const {
+    if (is_probe_recorded_)
+        return workload_.process_of(outage_watch::client,
+                                    clients_.at(outage_watch::client).unknown_outcomes);
     return workload_.process_of(caller.open->request.client, caller.unknown_outcomes);
 }
 

@@ -107,6 +107,7 @@ class workload_clients {
     [[nodiscard]] duration continue_final_calls(context&, client&, workloads::call,
                                                 const operation_answer&, const history_value&);
     void record_event(context&, const std::string& line) const;
+    [[nodiscard]] bool is_busy() const;
     void exit_if_idle(context&);
     [[nodiscard]] std::int64_t process_of(const client&) const;
 
@@ -125,7 +126,8 @@ class workload_clients {
     std::uint64_t serials_ = 0;
     bool has_adapter_answered_ = false;
     bool has_assumed_success_ = false;
-    bool is_probing_ = false;  // the open call comes from start_probe
+    bool is_probing_ = false;         // the open call comes from start_probe
+    bool is_probe_recorded_ = false;  // or from start_recorded_read
     bool is_watching_ = false;
     bool is_watch_awaited_ = false;
     bool is_stopped_ = false;  // by a reply that decides the trial

@@ -86,7 +86,9 @@ class program_attachment final : public trial_attachment {
     bool admits(const read_fault& fault) override {
         if (has_machines && !suspension_.admits(fault, parts_.world.now())) return false;
         if (!fault.ends && !lifts_faults(fault)) parts_.resources.has_fault_step = true;
-        if (faults_) faults_->add(fault);
+        if (faults_ &&
+            (fault.ends || lifts_faults(fault) || !parts_.resources.work_before_examination))
+            faults_->add(fault);
         return true;
     }
 
@@ -176,6 +178,9 @@ class program_attachment final : public trial_attachment {
                 tally.behaviours.push_back(
                     static_cast<std::uint32_t>(name_hash(each.name) + (each.was_true ? 1 : 0)));
         }
+        if (const auto before = parts_.resources.work_before_examination)
+            tally.examination_work = parts_.world.trace().size() + parts_.resources.work - *before;
+        for (const node_id each : parts_.resources.examined) tally.examined.push_back(each.name());
         if (code_) tally.code = code_->take();
         if (threads_ && is_survey(contents_)) tally.places = threads_->survey();
         if (tally.has_met_workload && faults_ && app_.workload_time) {

@@ -22,7 +22,9 @@ action_id timeline_recorder::choose(const site& point, std::span<const action_id
 void timeline_recorder::on_line(node_id id, std::string_view line, bool is_workload) {
     constexpr std::size_t lines_max = 4'096;
     constexpr std::uint32_t repeats_max = 4;
-    if (!is_workload || timeline_.lines.size() == lines_max) return;
+    // No fault can follow a line of the examination.
+    if (!is_workload || resources_.work_before_examination || timeline_.lines.size() == lines_max)
+        return;
     const std::uint32_t wording = wording_of(line);
     if (++line_counts_[{id, wording}] <= repeats_max)
         timeline_.lines.push_back({id.name(), wording, world_.now().time_since_epoch()});
@@ -30,7 +32,7 @@ void timeline_recorder::on_line(node_id id, std::string_view line, bool is_workl
 
 void timeline_recorder::on_children(node_id id, bool has_children) {
     constexpr std::size_t marks_max = 4'096;
-    if (timeline_.children.size() < marks_max)
+    if (timeline_.children.size() < marks_max && !resources_.work_before_examination)
         timeline_.children.push_back({id.name(), has_children, world_.now().time_since_epoch()});
 }
 

@@ -2,9 +2,9 @@
 
 #include <map>
 
-#include <partita/runtime/trial_resources.hpp>
 #include <partita/schedules/trial.hpp>
 #include <partita/sim/world.hpp>
+#include <partita/trials/supervision.hpp>
 
 #include "traffic_log.hpp"
 
@@ -16,7 +16,7 @@ class timeline_recorder final : public chooser, public output_observer {
    public:
     /// All must outlive this. `traffic` is null if the application reads no requests.
     timeline_recorder(scripted_chooser& next, const world& simulation,
-                      const trial_resources& resources, const traffic_log* traffic)
+                      const supervised_resources& resources, const traffic_log* traffic)
         : next_(next), world_(simulation), resources_(resources), traffic_(traffic) {}
 
     action_id choose(const site&, std::span<const action_id> alternatives) override;
@@ -33,7 +33,7 @@ class timeline_recorder final : public chooser, public output_observer {
    private:
     scripted_chooser& next_;
     const world& world_;
-    const trial_resources& resources_;
+    const supervised_resources& resources_;
     const traffic_log* traffic_;
     std::uint64_t work_before_requests_ = 0;
     trial_timeline timeline_;

@@ -202,6 +202,9 @@ struct trial_tally {
     std::vector<function_outcomes> operated{};
     std::chrono::nanoseconds longest_timer{0};  ///< see trial_resources
     bool uses_chance = false;                   ///< the same
+    std::uint64_t examination_work =
+        0;  ///< the part of trial_report::work from the step `examine` on
+    std::vector<std::string> examined{};  ///< see supervised_resources
 };
 
 /// The count of an effect in a trial_tally or an explore_outcome. Those that have no enumerator

@@ -94,7 +94,8 @@ PARTITA_MESSAGE(entered_code, file, addresses)
 PARTITA_MESSAGE(trial_tally, behaviours, effects, commands, slowest, time, clients, events, kinds,
                 crashed_after, waited_for, operations, places, timeline, initiator, acting_kinds,
                 has_met_workload, later_effects, code, unshared, start_work, wakeups,
-                has_acknowledged, setup_work, longest_outage, operated, longest_timer, uses_chance)
+                has_acknowledged, setup_work, longest_outage, operated, longest_timer, uses_chance,
+                examination_work, examined)
 PARTITA_MESSAGE(label_list, lines)
 PARTITA_MESSAGE(action_id, value)
 PARTITA_MESSAGE(decision, site, action)

@@ -33,6 +33,11 @@ inline constexpr std::string_view single_use_parameter = "single-use";
 /// The name of the one existing test that a trial runs, or `none` for all of them.
 inline constexpr std::string_view only_test_parameter = "only-test";
 
+/// The steps of an examination; see docs/phases.md. A file without a workload has no `reads`.
+inline constexpr const char* examine_command = "examine";
+inline constexpr const char* reads_command = "reads";
+inline constexpr const char* operations_step_name = "operations";
+
 /// Whether a step or a deviation makes a disk full or lets it fail.
 [[nodiscard]] bool injects_disk_errors(const schedule&);
 
@@ -49,6 +54,7 @@ struct current_faults {
     std::set<node_id> absent{};   ///< see supervised_resources
     bool has_any = false;         ///< a fault lasts; an operator's change of a node is none
     bool has_only_errors = true;  ///< no fault lasts, apart from error replies
+    bool has_lasting = false;  ///< as `has_any`, but a server that is only impaired does not count
 };
 
 class trial_lab;
@@ -98,7 +104,12 @@ struct supervised_resources : trial_resources {
     /// The pairs of a function and a server for which a call of a generated workload has succeeded,
     /// since the final calls began.
     std::set<std::pair<std::string, std::string>> served{};
-    std::uint64_t successes = 0;  ///< of all such calls
+    std::uint64_t successes = 0;             ///< of all such calls
+    std::function<bool()> has_open_calls{};  ///< of that workload, or waiting ones
+    node_id last_answerer{};                 ///< from which its clients have last had data
+    /// The work of the trial before the step `examine`, once that has been taken.
+    std::optional<std::uint64_t> work_before_examination{};
+    std::set<node_id> examined{};  ///< the servers that have answered a step `reads` themselves
 
     std::shared_ptr<host_state> host{};  ///< null unless machines can be replaced
 
@@ -117,11 +128,14 @@ struct supervised_resources : trial_resources {
     }
 };
 
+/// The trial has a failure, which later steps could only hide. The epilogue follows at once.
+struct steps_ended {};
+
 /// The command_definition::run of a command with command_effect::progress. A fiber sees only its
 /// own node, so it merely checks the arguments. The response follows when `wait` has returned.
 struct progress_command {
     std::function<response(const command&)> check;
-    /// Also gets the commands that `check` refuses. Must take no step.
+    /// Also gets the commands that `check` refuses. May throw steps_ended.
     std::function<void(live_trial&, const command&, const settings&)> wait;
 
     response operator()(fiber_context&, const command& request) const { return check(request); }

@@ -1,0 +1,168 @@
+#include "examination_steps.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include <partita/trials/supervision.hpp>
+
+#include "cluster_control.hpp"
+#include "recovery.hpp"
+#include "workload/operation_texts.hpp"
+#include "workload/prober.hpp"
+#include "workload/promise_checks.hpp"
+
+namespace partita::detail {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// How long the servers get for an election while others are faulty.
+constexpr duration failover_time_max = 30s;
+
+void begin_examination(live_trial& trial, const cluster_layout& cluster) {
+    supervised_resources& shared = resources_of(trial, cluster);
+    if (!shared.work_before_examination)
+        shared.work_before_examination = trial.trace().size() + shared.work;
+    trial.control()->allow_deviations(false);
+}
+
+/// Makes the reads of the final calls on each server that has no fault.
+class server_reader {
+   public:
+    server_reader(live_trial& trial, const cluster_layout& cluster)
+        : trial_(trial),
+          cluster_(cluster),
+          workload_(*cluster.workload),
+          shared_(resources_of(trial, cluster)),
+          calls_(calls_so_far(trial, workload_)),
+          prober_(trial, cluster) {}
+
+    /// The servers need not answer, so only the consistency level judges these reads.
+    [[nodiscard]] bool read_during_fault() {
+        (void)read_for(failover_time_max);
+        return !prober_.is_decided();
+    }
+
+    /// Returns whether the trial goes on.
+    [[nodiscard]] bool read_after_recovery(duration bound) {
+        bool has_promises_held = true;
+        const auto read = [&]() -> std::optional<recovery_failure> {
+            if (!read_for(bound)) {
+                return recovery_failure{unserved_final_client,
+                                        "no server answered the step `reads` within " +
+                                            time_in_words(bound) +
+                                            " without a fault; for the last " + last_error_,
+                                        trial_.is_disturbed()};
+            }
+            has_promises_held = check_early_reads(trial_, cluster_, answers_);
+            return std::nullopt;
+        };
+        return recover_for(trial_, cluster_, bound, read) && has_promises_held &&
+               !prober_.is_decided();
+    }
+
+   private:
+    /// Returns false if a read is still without an answer after that time.
+    [[nodiscard]] bool read_for(duration time_max) {
+        await_clients();
+        reads_ = workload_.row().final_calls(workload_.row(), calls_);
+        // A queue or a lock cannot be read without a change.
+        if (std::ranges::any_of(reads_, workloads::is_update)) return true;
+        const time_point limit = later(trial_.control()->now(), time_max);
+        for (std::uint64_t round = 0;; ++round) {
+            const std::set<node_id> faulty = shared_.faults().nodes;
+            const std::size_t first = answered_reads_;
+            for (const network_host& each : workload_.servers) {
+                const bool is_out = faulty.contains(each.node) || shared_.stays_down(each.node);
+                if (!is_out || !workload_.can_compare_servers) read_from(each, first, faulty);
+                if (!workload_.can_compare_servers) break;
+            }
+            if (answered_reads_ == reads_.size() || prober_.is_decided()) return true;
+            if (answered_reads_ != first) {
+                round = 0;  // the next key may belong to another shard
+                continue;
+            }
+            const duration time_left = limit - trial_.control()->now();
+            if (time_left <= 0s) return false;
+            wait_in_pieces(trial_, std::min(pause_after(round), time_left));
+        }
+    }
+
+    void await_clients() {
+        trial_.take("wait 1ms");  // lets the last step reach its machine
+        const duration time_max = (workload_.timeout + 1s) * (std::ssize(calls_) + 1);
+        if (!trial_.control()->run_until([this] { return !shared_.has_open_calls(); }, time_max))
+            throw bound_reached{"the clients of the workload did not end their operations"};
+    }
+
+    /// Ends at the first error, because each may take the whole timeout. A server may send the
+    /// client on to its leader, which is read only once.
+    void read_from(const network_host& server, std::size_t first, const std::set<node_id>& faulty) {
+        // That level allows any old value, but its checkers take a last read for the final one.
+        const bool is_recorded = workload_.checker->consistency != "eventual";
+        client_history own;
+        for (std::size_t index = first; index < reads_.size() && !complete_.contains(server.node);
+             ++index) {
+            const workloads::call& read = reads_[index];
+            shared_.last_answerer = server.node;
+            prober::answer answer = is_recorded ? prober_.call_on_record(read, server.name)
+                                                : prober_.call(read, server.name);
+            if (!answer.operation) last_error_ = "`" + call_text(read) + "`, " + answer.error;
+            const node_id answerer = shared_.last_answerer;
+            if (!answer.operation || faulty.contains(answerer) || complete_.contains(answerer))
+                break;
+            own.push_back(std::move(*answer.operation));
+            answered_reads_ = std::max(answered_reads_, index + 1);
+            shared_.examined.insert(answerer);
+            if (index + 1 == reads_.size()) complete_.insert(answerer);
+        }
+        if (!own.empty()) answers_.push_back(std::move(own));
+    }
+
+    live_trial& trial_;
+    const cluster_layout& cluster_;
+    const cluster_workload& workload_;
+    supervised_resources& shared_;
+    std::vector<workloads::call> calls_;
+    prober prober_;
+    std::vector<workloads::call> reads_;
+    std::size_t answered_reads_ = 0;  // by any server, from the first on
+    std::set<node_id> complete_;      // have answered the last
+    std::vector<client_history> answers_;
+    std::string last_error_;
+};
+
+void read_everywhere(live_trial& trial, const cluster_layout& cluster) {
+    begin_examination(trial, cluster);
+    const supervised_resources& shared = resources_of(trial, cluster);
+    server_reader reader(trial, cluster);
+    const bool goes_on =
+        shared.faults().has_lasting
+            ? reader.read_during_fault()
+            : reader.read_after_recovery(*recovery_bound(shared.parameters->value("recovers")));
+    if (!goes_on) throw steps_ended{};
+}
+
+}  // namespace
+
+void add_examination_steps(application& app, const std::shared_ptr<const cluster_file>& file) {
+    const auto add = [&](const char* name, const char* summary,
+                         void (*action)(live_trial&, const cluster_layout&)) {
+        const auto wait = [file, action](live_trial& trial, const command&, const settings& it) {
+            action(trial, *file->layout(it));
+        };
+        const application part = define_application(app.name).command(
+            {.usage = name,
+             .about = summary,
+             .run = progress_command{[](const command&) { return response::ok(); }, wait},
+             .on_node = false,
+             .effect = command_effect::progress});
+        app.commands.push_back(part.commands.front());
+    };
+    add(examine_command, "from here on, no deviation fires and availability is not required",
+        begin_examination);
+    if (file->usual_layout().workload)
+        add(reads_command, "reads all data from each server that has no fault", read_everywhere);
+}
+
+}  // namespace partita::detail
