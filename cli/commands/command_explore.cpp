@@ -14,6 +14,7 @@
 #include <engine/wording/outcome_text.hpp>
 #include <partita/faults/kind.hpp>
 #include <partita/trials/programs.hpp>
+#include <partita/trials/supervision.hpp>
 #include <partita/trials/system_kind.hpp>
 #include <partita/workers/interruptions.hpp>
 #include "commands.hpp"
@@ -115,6 +116,16 @@ void check_further_files(const explore_arguments& args) {
     }
 }
 
+void check_ways_of_drawing(const explore_arguments& args, const subject& target) {
+    if (args.options.examined_percent &&
+        target.app.find_command(detail::examine_command) == nullptr)
+        warn_of_idle_option("--examine", "only the trials of a cluster have an examination");
+    if (args.options.is_floor && (args.continued_file || args.trial.file ||
+                                  !args.trial.lines.empty() || args.options.commands_max != 0))
+        throw failure(
+            "--floor draws whole trials: expected no --continue, --schedule, --with or --commands");
+}
+
 int explore_with(const session& invocation, explore_arguments args) {
     if (!args.seed) args.seed = std::random_device{}();
     const subject target = subject_of(invocation, args.trial);
@@ -122,6 +133,7 @@ int explore_with(const session& invocation, explore_arguments args) {
     warn_of_idle_options(args.trial, args.plan, target);
     if (args.options.commands_max != 0 && !can_draw_commands(target.app))
         warn_of_idle_option("--commands", "the search draws no commands for this target");
+    check_ways_of_drawing(args, target);
     check_files(args);
     check_further_files(args);
     check_first_start(target.app, target.base, args.options.judges_first_start);
@@ -213,7 +225,13 @@ void add_explore(declaration& parser, session& invocation, detail::code_mapper m
     command.number({"--commands", "N", "At most N commands in one workload"}, {1, 10'000},
                    args.options.commands_max);
     command.toggle("--no-shrink", "Skip the final shrinking of the counterexample", args.no_shrink);
-
+    command.number({"--examine", "PERCENT",
+                    "How many trials of a cluster end with restarts and reads (default: up to 50, "
+                    "by their cost)"},
+                   {0, 100}, args.options.examined_percent);
+    command.toggle("--floor",
+                   "Draw long trials of plain randomness instead, to compare the search with",
+                   args.options.is_floor);
     command.toggle("--all-occur",
                    "Exit 4 if one of the application's 'sometimes' conditions never occurred",
                    args.all_occur);

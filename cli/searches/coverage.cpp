@@ -256,6 +256,7 @@ coverage_report coverage_of(const subject& target, const fault_plan& plan,
     std::ranges::move(idle_kinds(plan, result), std::back_inserter(report.not_tried));
     std::ranges::move(faults_left_off(plan, target), std::back_inserter(report.not_tried));
     report.disturbed_trials = result.disturbed;
+    report.examined_trials = result.examined;
     report.kinds = names_of(result.acting_kinds);
     return report;
 }

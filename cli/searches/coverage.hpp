@@ -30,7 +30,8 @@ struct coverage_report {
     /// By shape of schedule: its trials, their work, and how many showed a new behaviour.
     keyed<keyed<std::uint64_t>> shapes{};
     std::uint64_t disturbed_trials = 0;  ///< in which a fault met a running workload
-    std::vector<std::string> kinds{};    ///< of which a fault has acted
+    std::uint64_t examined_trials = 0;
+    std::vector<std::string> kinds{};  ///< of which a fault has acted
     std::vector<point_counts> inventory{};
     std::uint64_t earlier_points = 0;  ///< tried points that only earlier searches have tried
     std::uint32_t growth_max = 1;      ///< how many times longer than usual a trial was drawn
@@ -45,7 +46,7 @@ struct coverage_report {
 PARTITA_PARTIAL_MESSAGE(coverage_report, commands, faults, behaviours, last_new_behaviour,
                         saturated, virtual_ms_max, clients_max, not_tried, operations, stall_places,
                         work, shapes, disturbed_trials, kinds, inventory, earlier_points,
-                        growth_max, outage_ms_max, operated)
+                        growth_max, outage_ms_max, operated, examined_trials)
 
 [[nodiscard]] coverage_report coverage_of(const subject&, const fault_plan&,
                                           const explore_outcome&);

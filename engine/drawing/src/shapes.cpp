@@ -1,11 +1,12 @@
-// The choice among shapes. `partita explore --json` has the counters of each, and
-// `tools/bench bugs` shows which of them find bugs.
+// The choice among shapes. `partita explore --json` has the counters of each.
 
 #include "shapes.hpp"
 
 #include <algorithm>
 
 #include <partita/text/assert.hpp>
+
+#include "programs/examination.hpp"
 
 namespace partita::detail {
 namespace {
@@ -22,17 +23,22 @@ void add(shape_counts& counts, const trial_report& report, bool is_fresh) {
 trial_source::trial_source(const application& app, const application_reference& reference,
                            const fault_plan& plan, const explore_options& options)
     : undisturbed_(options.base.value_or(undisturbed(app, reference.parameters))),
-      shapes_(shapes_of({.app = app,
-                         .reference = reference,
-                         .plan = plan,
-                         .options = options,
-                         .undisturbed = undisturbed_})),
+      search_{.app = app,
+              .reference = reference,
+              .plan = plan,
+              .options = options,
+              .undisturbed = undisturbed_},
+      shapes_(options.is_floor ? floor_of(search_) : shapes_of(search_)),
+      examiner_(std::make_unique<examiner>(search_)),
       random_(mix_bits(options.seed ^ name_hash("shapes"))) {
     for (const std::string_view each : shapes_->names()) counts_.push_back({std::string(each)});
     counts_.push_back({"another world"});
 }
 
+trial_source::~trial_source() = default;
+
 std::string_view trial_source::shape_name(const drawn_trial& trial) const {
+    if (trial.is_given) return "examination";
     if (trial.shape) return counts_.at(*trial.shape).name;
     return is_survey(trial.contents) ? std::string_view(surveys_.name) : "undisturbed";
 }
@@ -61,6 +67,7 @@ std::uint64_t trial_source::payoff_percent(const shape_counts& counts) const {
 }
 
 drawn_trial trial_source::draw() {
+    if (auto trial = examiner_->take_given()) return std::move(*trial);
     weights_.clear();
     shapes_->weigh(weights_);
     PARTITA_ASSERT(weights_.size() + 1 == counts_.size());
@@ -74,10 +81,13 @@ drawn_trial trial_source::draw() {
     if (total != 0) chosen = std::ranges::upper_bound(sums_, random_.below(total)) - sums_.begin();
     drawn_trial trial = shapes_->draw(chosen);
     trial.shape = chosen.value_or(weights_.size());
+    examiner_->consider(trial);
     return trial;
 }
 
 trial_worth trial_source::learn(const drawn_trial& trial, const trial_report& report) {
+    if (!is_survey(trial.contents)) examiner_->learn(report);
+    if (trial.is_given) return {};
     const trial_worth worth = shapes_->learn(trial, report);
     if (is_survey(trial.contents)) add(surveys_, report, worth.is_fresh);
     if (!trial.shape) return worth;
@@ -88,6 +98,7 @@ trial_worth trial_source::learn(const drawn_trial& trial, const trial_report& re
 
 void trial_source::report(explore_outcome& outcome) const {
     shapes_->report(outcome);
+    examiner_->report(outcome);
     outcome.shapes = counts_;
     outcome.shapes.push_back(surveys_);
     std::erase_if(outcome.shapes, [](const shape_counts& it) { return it.trials == 0; });

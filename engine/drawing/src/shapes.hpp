@@ -28,7 +28,10 @@ struct drawn_trial {
     std::any intent{};       ///< what its shape_table wants to know when it learns from the trial
     std::uint64_t cost = 1;  ///< about how many usual trials take as long
     bool is_spare = false;   ///< see spare_trials
-    std::uint64_t drawn_after = 0;  ///< this many reports; the search sets it
+    std::uint64_t drawn_after = 0;   ///< this many reports; the search sets it
+    std::ptrdiff_t added_steps = 0;  ///< at its end, by an examination
+    bool is_altered = false;         ///< its examination has changed one of its faults
+    bool is_given = false;  ///< the given schedule with an examination, which no table has drawn
 };
 
 /// What a trial was worth to the generators.
@@ -78,6 +81,11 @@ class shape_table {
 /// The table for the application; defined in engine/drawing/src/programs.
 [[nodiscard]] std::unique_ptr<shape_table> shapes_of(const search_setting&);
 
+/// The table for explore_options::is_floor.
+[[nodiscard]] std::unique_ptr<shape_table> floor_of(const search_setting&);
+
+class examiner;
+
 /// Draws the trials of a random search. A shape's share rises and falls with the new behaviour that
 /// it shows for its work. The output depends only on the seed and the sequence of calls.
 class trial_source {
@@ -87,6 +95,7 @@ class trial_source {
                  const explore_options&);
     trial_source(const trial_source&) = delete;
     trial_source& operator=(const trial_source&) = delete;
+    ~trial_source();
 
     [[nodiscard]] drawn_trial first() const { return {undisturbed_}; }
     /// Whether trials have had faults, so that there are others to run next to a survey.
@@ -104,7 +113,9 @@ class trial_source {
     [[nodiscard]] std::uint64_t payoff_percent(const shape_counts&) const;
 
     schedule undisturbed_;
+    search_setting search_;
     std::unique_ptr<shape_table> shapes_;
+    std::unique_ptr<examiner> examiner_;
     std::vector<shape_counts> counts_;  // by shape, and then those of "another world"
     shape_counts drawn_;                // their sum
     shape_counts surveys_{"survey"};

@@ -210,12 +210,11 @@ class cluster_actor final : public operated_actor {
     }
 
     void count_data(context& self, node_id sender) {
-        supervised_resources& shared = resources_;
-        if (clients_) shared.last_answerer = sender;
+        if (clients_) resources_.last_answerer = sender;
         // The packets of a long reply arrive together.
-        const bool is_new = std::exchange(shared.last_data[self.node()], self.now()) != self.now();
-        if (is_new && host().role == host_role::client) ++shared.replies;
-        if (host().role == host_role::client && !clients_) shared.has_acknowledged = true;
+        const time_point last = std::exchange(resources_.last_data[self.node()], self.now());
+        if (last != self.now() && host().role == host_role::client) ++resources_.replies;
+        if (host().role == host_role::client && !clients_) resources_.has_acknowledged = true;
     }
 
     void apply_late_seed() {

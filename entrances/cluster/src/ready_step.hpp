@@ -3,12 +3,11 @@
 #include <memory>
 
 #include <partita/trials/application.hpp>
+#include <partita/trials/supervision.hpp>
 
 #include "cluster_file.hpp"
 
 namespace partita::detail {
-
-inline constexpr const char* ready_step_name = "ready";
 
 /// The step that waits until the `ready` lines of all members succeed. A node that has just
 /// returned from a fault may not serve yet, so a fault of a second one would exceed `at most 1`.

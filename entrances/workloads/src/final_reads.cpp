@@ -110,19 +110,18 @@ std::optional<std::string> overwritten_value(const client_history& earlier,
     return std::nullopt;
 }
 
+bool allows_stale_reads(const history_checker& checker) {
+    constexpr std::array<std::string_view, 4> strict_levels{
+        "linearizable", "strict-serializable", "strong-snapshot-isolation", "immediate"};
+    return std::ranges::count(strict_levels, checker.consistency) == 0;
+}
+
 bool allows_stale_final_reads(const history_checker& checker) {
     // The checkers of sets, counters, queues, banks and identifiers are made for a final read.
-    constexpr std::array<std::string_view, 10> strict_levels{"linearizable",
-                                                             "strict-serializable",
-                                                             "strong-snapshot-isolation",
-                                                             "eventual",
-                                                             "immediate",
-                                                             "exactly-once",
-                                                             "at-least-once",
-                                                             "total",
-                                                             "non-negative",
-                                                             "unique"};
-    return std::ranges::count(strict_levels, checker.consistency) == 0;
+    constexpr std::array<std::string_view, 6> final_levels{
+        "eventual", "exactly-once", "at-least-once", "total", "non-negative", "unique"};
+    return allows_stale_reads(checker) &&
+           std::ranges::count(final_levels, checker.consistency) == 0;
 }
 
 std::optional<std::string> difference_between(const std::string& one_server,

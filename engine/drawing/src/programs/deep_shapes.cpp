@@ -222,8 +222,6 @@ program_draft program_generator::draw_grown() {
     sketch trial{grown, timed_faults(application_, *grown)};
     bound_lengths();
     fill(trial, program_odds.filling_max * growth);
-    trial.origin = world;  // which knows the servers that have files
-    if (program_odds.final_restart(random_)) add_final_restart(trial);
     program_draft draft = finish(trial.faults.to_schedule());
     draft.cost = draft.growth = growth;
     grown_work_ += growth * usual_work_;  // an estimate, until the trial has run

@@ -251,51 +251,6 @@ void program_generator::fill(sketch& trial, std::size_t turns_max) {
     }
 }
 
-/// A running server answers from its memory, which hides what a fault has done to its files.
-void program_generator::add_final_restart(sketch& trial) {
-    rule_list rules = rules_;
-    std::erase_if(rules, [&](const placement_rule* it) {
-        return row_of(it->kind).impact != node_impact::ends ||
-               trial.faults.count_until(duration::max(), it->kind) >= plan_.most_of(it->kind);
-    });
-    std::set<node_id> writers = writers_in(*trial.origin);
-    for (const node_id each : application_.faulty_clients) writers.erase(each);
-    const bool has_permanent_fault = !trial.faults.faulty_at(duration::max() - 1ns).empty() ||
-                                     (nodes_.size() > plan_.tolerance &&
-                                      !trial.faults.unreliable_at(duration::max() - 1ns).empty());
-    if (rules.empty() || writers.empty() || plan_.tolerance == 0 || has_permanent_fault ||
-        progress_command_of(application_) == nullptr)
-        return;
-    const fault_kind kind = pick(rules, random_)->kind;
-    const duration length = plan_.sizes.at(static_cast<std::size_t>(kind)).empty()
-                                ? duration(1ms)
-                                : placer_.draw_length(kind).value_or(usual_recovery_time);
-    std::vector<node_id> servers(writers.begin(), writers.end());
-    random_.shuffle(servers);
-    // All other machines run during each restart, so their number must not grow with the cluster.
-    // The servers that have had a fault matter most.
-    if (const std::size_t count = program_odds.final_restarts_max * std::size_t{plan_.tolerance};
-        servers.size() > count) {
-        const std::set<node_id> affected = trial.faults.ever_faulty();
-        std::stable_partition(servers.begin(), servers.end(),
-                              [&](node_id it) { return affected.contains(it); });
-        servers.resize(count);
-    }
-    trial.faults.add_last(wait_for_operations(application_, "all"));
-    for (std::span<const node_id> rest = servers; !rest.empty();) {
-        const auto group = rest.first(std::min<std::size_t>(rest.size(), plan_.tolerance));
-        rest = rest.subspan(group.size());
-        // See await_recovery().
-        if (offer_ != nullptr && offer_->ready_step && !plan_.allows_full_stop)
-            trial.faults.add_last(*offer_->ready_step);
-        for (const node_id each : group) trial.faults.add_last(node_step(kind, each));
-        trial.faults.add_last(wait_step{length});
-        for (const node_id each : group)
-            trial.faults.add_last(ending_of(application_, node_step(kind, each)));
-        if (!rest.empty()) trial.faults.add_last(wait_step{usual_recovery_time});
-    }
-}
-
 bool program_generator::fits_overlap(const timed_faults& faults, const placement_rule& rule,
                                      std::set<node_id>& faulty, duration gap) const {
     std::set<node_id> all = faults.faulty_at(faults.last_begin());
@@ -315,7 +270,6 @@ program_draft program_generator::follow_up(sketch trial) {
     } else if (draws_workloads() && program_odds.early_end(random_)) {
         trial.faults.drop_idle_launches(usual_recovery_time);
     }
-    if (program_odds.final_restart(random_)) add_final_restart(trial);
     return finish(trial.faults.to_schedule(), std::move(trial.aims));
 }
 

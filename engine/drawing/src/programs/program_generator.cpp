@@ -239,7 +239,9 @@ void program_generator::learn_work(const program_draft& draft, const trial_repor
     // A fault can multiply the events of a trial, for example through retries.
     constexpr std::uint64_t events_margin = 2;
     worlds_.count_work(report);
-    const std::uint64_t work = report.work - report.tally.setup_work;
+    const std::uint64_t work =
+        report.work -
+        std::min(report.work, report.tally.setup_work + report.tally.examination_work);
     if (!first_world_) {
         usual_work_ = work;
         const std::uint64_t events = std::min<std::uint64_t>(report.tally.events, work);
@@ -388,7 +390,7 @@ void program_generator::name_times_without_faults(std::vector<std::string>& line
                     " or in idle time after its last reply, and faults while final clients run");
     lines.push_back("faults at more than " +
                     std::to_string(1 + program_odds.filling_max * growth_max_) +
-                    " times in a trial, apart from a last restart");
+                    " times in a trial, apart from its examination");
 }
 
 void program_generator::report(explore_outcome& outcome) const {

@@ -259,7 +259,6 @@ class program_generator {
     [[nodiscard]] bool fits_overlap(const timed_faults&, const placement_rule&,
                                     std::set<node_id>& faulty, duration gap) const;
     void add_other_kind(sketch&);
-    void add_final_restart(sketch&);
     void bound_lengths();
     /// That node, and then the others that the plan covers in a random order.
     [[nodiscard]] std::vector<node_id> draw_victims(node_id first);

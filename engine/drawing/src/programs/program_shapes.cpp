@@ -207,6 +207,25 @@ std::uint64_t seed_of(const explore_options& options) {
     return earlier == 0 ? options.seed : mix_bits(options.seed) ^ earlier;
 }
 
+/// Other trials build on a draft without its examination, but a later search must repeat a failure.
+void note_examination(program_draft& draft, const drawn_trial& trial, const trial_report& report) {
+    if (trial.is_altered) {
+        draft.stands_alone = true;
+        for (program_draft::aim& each : draft.aims) {
+            auto* const line = std::get_if<deviation>(&each.line);
+            for (const deviation& other : trial.schedule.deviations) {
+                if (line != nullptr && other.site == line->site && other.action == line->action)
+                    *line = other;
+            }
+        }
+        draft.schedule = trial.schedule;
+    } else if (report.verdict == verdict::violated) {
+        const std::vector<step>& steps = trial.schedule.steps;
+        draft.schedule.steps.insert(draft.schedule.steps.end(), steps.end() - trial.added_steps,
+                                    steps.end());
+    }
+}
+
 /// The shapes of actors come first. They apply only if the workload consists of commands.
 class program_shapes final : public shape_table, private spare_trials {
    public:
@@ -298,9 +317,10 @@ class program_shapes final : public shape_table, private spare_trials {
 
     trial_worth learn(const drawn_trial& trial, const trial_report& report) override {
         has_surveyed_ = has_surveyed_ || is_survey(trial.contents);
-        const program_draft first{generators_.undisturbed};
         const auto* const own_draft = std::any_cast<program_draft>(&trial.intent);
-        const program_draft& draft = own_draft != nullptr ? *own_draft : first;
+        program_draft draft =
+            own_draft != nullptr ? *own_draft : program_draft{generators_.undisturbed};
+        note_examination(draft, trial, report);
         if (draft.surveys_fault) {
             generators_.stalls->learn_in_fault(draft.schedule, report);
         } else if (generators_.stalls) {

@@ -110,7 +110,6 @@ struct program_search_odds {
     percent_chance latest_world{60};
     percent_chance first_occurrence{40};  ///< in the first turn of a point, and not in its second
     percent_chance first_occurrence_again{20};
-    percent_chance final_restart{20};
     percent_chance early_end{75};
     percent_chance kind_in_filling{50};
     percent_chance one_service_in_filling{60};
@@ -149,8 +148,6 @@ struct program_search_odds {
     percent_chance dense_extension{60};  ///< with these two bounds, if the workload is long enough
     std::int64_t dense_extension_points_max = 16;
     duration dense_extension_length = milliseconds(100);
-    /// Each restarts as many servers as the plan tolerates, after the workload.
-    std::size_t final_restarts_max = 5;
     std::int64_t repeats_min = 3;
     std::int64_t repeats_max = 10;
     std::int64_t repeat_stride_max = 3;  ///< in ordinals of the site

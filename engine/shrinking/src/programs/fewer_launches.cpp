@@ -139,6 +139,7 @@ class launch_remover {
     [[nodiscard]] schedule run(const schedule& start) {
         // The report must have the times of the sites.
         if (!adopt(start, run_trial(start))) return start;
+        cut_tail();
         remove_deviations();
         remove_fault_steps();
         remove_commands();
@@ -153,6 +154,18 @@ class launch_remover {
     [[nodiscard]] std::function<bool(const step&)> is_launch() const {
         return
             [this](const step& it) { return has_effect(application_, it, command_effect::launch); };
+    }
+
+    /// Each later candidate would run the whole examination, although most failures need none or
+    /// only its beginning.
+    void cut_tail() {
+        for (std::size_t low = 0, size = 0; low < current_.steps.tail.size();
+             size = (low + current_.steps.tail.size()) / 2) {
+            loose_schedule draft = current_;
+            draft.steps.tail.resize(size);
+            attempt(draft);
+            if (current_.steps.tail.size() != size) low = size + 1;
+        }
     }
 
     void remove_deviations() {

@@ -7,6 +7,7 @@
 
 #include <partita/text/list.hpp>
 #include <partita/workloads/drawing.hpp>
+#include <partita/workloads/final_reads.hpp>
 
 #include "cluster_control.hpp"
 #include "cluster_operator.hpp"
@@ -153,6 +154,21 @@ void offer_operations(cluster_offer& offer, const cluster_layout& cluster) {
     };
 }
 
+void offer_examination(cluster_offer& offer, const cluster_workload& workload) {
+    const workloads::workload& row = workload.row();
+    offer.is_durable = workload.is_durable;
+    offer.can_be_read = std::ranges::none_of(row.final_calls(row, {}), workloads::is_update);
+    offer.allows_stale_reads = workloads::allows_stale_reads(*workload.checker);
+    offer.draw_updates = [workload](const std::vector<step>& earlier,
+                                    const std::vector<node_id>& nodes, random_source& random) {
+        word_list names;
+        for (const network_host& each : workload.servers) {
+            if (std::ranges::count(nodes, each.node) != 0) names.push_back(each.name);
+        }
+        return workloads::draw_lasting_updates(workload.repertoire, earlier, names, random);
+    };
+}
+
 }  // namespace
 
 std::shared_ptr<const cluster_offer> offer_of(const cluster_layout& cluster) {
@@ -162,6 +178,7 @@ std::shared_ptr<const cluster_offer> offer_of(const cluster_layout& cluster) {
         if (!cluster.host_of(each.node).plan.joins_late) offer->servers.push_back(each.node);
     }
     if (cluster.workload) {
+        offer_examination(*offer, *cluster.workload);
         offer->has_several_processes = cluster.workload->repertoire.processes > 1;
         offer->draw_calls = [repertoire = cluster.workload->repertoire](
                                 const std::vector<step>& earlier,

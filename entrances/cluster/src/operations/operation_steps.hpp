@@ -40,8 +40,8 @@ void prepare_operations(const cluster_layout&, supervised_resources&);
 /// Whether it matters for which server the command runs.
 [[nodiscard]] bool selects_server(const operator_command&);
 
-/// One for each `admin` line, whose usual servers are those that the steps have named. The trial and
-/// the cluster must outlive them. Requires: the file has operations, and all have ended.
+/// One for each `admin` line, whose usual servers are those that the steps have named. The trial
+/// and the cluster must outlive them. Requires: the file has operations, and all have ended.
 [[nodiscard]] std::vector<service> admin_services(live_trial&, const cluster_layout&);
 
 }  // namespace partita::detail

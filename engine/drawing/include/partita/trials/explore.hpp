@@ -68,6 +68,10 @@ struct explore_options {
     std::function<bool()> is_checkpoint_due{};
     std::function<void(const explore_outcome&)> on_checkpoint{};
     std::function<void(const searched_trial&)> on_trial{};
+    /// The share of the trials of programs that end with an examination. Nothing: by their cost.
+    std::optional<std::uint64_t> examined_percent{};
+    /// Whether the trials are those of the floor: plain randomness, which a search should beat.
+    bool is_floor = false;
 };
 
 /// What the trials of one shape of schedule have cost and shown.
@@ -156,6 +160,7 @@ struct explore_outcome {
     std::uint32_t growth_max = 1;  ///< how many times longer than usual a trial was drawn
     duration longest_outage{0};    ///< see trial_tally
     std::vector<function_outcomes> operated{};  ///< totals of trial_tally::operated
+    std::uint64_t examined = 0;                 ///< the trials that had an examination
 
     void add_shortfall(const std::string& text) {
         left_out.push_back(text);

@@ -15,6 +15,8 @@ namespace partita::workloads {
 /// Whether the level lets a read precede updates that were acknowledged before it began. Its
 /// checker then accepts a store that has lost them.
 [[nodiscard]] bool allows_stale_final_reads(const history_checker&);
+/// The same for a read that is not the last.
+[[nodiscard]] bool allows_stale_reads(const history_checker&);
 
 /// Compares the successful results of the same reads on two servers. The order of a set or of
 /// accounts is free. Returns a clause about the first that differs, which names both servers.

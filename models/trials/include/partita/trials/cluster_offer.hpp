@@ -50,6 +50,18 @@ struct cluster_offer {
     /// All names that these steps can have in trial_tally::operated.
     std::vector<std::string> operations{};
 
+    // For the examination.
+
+    bool is_durable = true;    ///< false after the line `durable: off`
+    bool can_be_read = false;  ///< a step `reads` makes calls
+    /// Whether the check of the history accepts a read that lacks an acknowledged update.
+    bool allows_stale_reads = true;
+    /// One update for each of these servers, which replaces no data; possibly none. Null without a
+    /// generated workload.
+    std::function<std::vector<step>(const std::vector<step>& earlier, const std::vector<node_id>&,
+                                    random_source&)>
+        draw_updates{};
+
     [[nodiscard]] bool is_replicated() const { return draw_calls && servers.size() > 1; }
     [[nodiscard]] bool expects_full_stops() const { return is_replicated() || has_cold_start; }
 };

@@ -10,14 +10,14 @@
 
 #include <partita/runtime/ids.hpp>
 
-/// Some verdicts about programs need a comparison. A *side trial* supplies it: it runs in a world of
-/// its own while the judged trial waits, and leaves no mark on that trial's trace.
+/// Some verdicts about programs need a comparison. A *side trial* supplies it: it runs in a world
+/// of its own while the judged trial waits, and leaves no mark on that trial's trace.
 namespace partita::detail {
 
 /// What the system does with its usual workload and no fault.
 struct undisturbed_facts {
-    /// From the first step to the end of the final clients; see trial_lab::effort(). 0 if it has not
-    /// come that far.
+    /// From the first step to the end of the final clients; see trial_lab::effort(). 0 if it has
+    /// not come that far.
     std::uint64_t effort = 0;
     duration time{0};
     /// The functions and `admin` commands that work. One that works on every server, of at least
@@ -47,7 +47,7 @@ struct side_task {
 /// Call its functions between two events.
 class trial_lab {
    public:
-    /// Like trial_report::work, but equal whatever the trial reports, so a verdict may depend on it.
+    /// Like trial_report::work, but equal for each sort of report, so a verdict may depend on it.
     [[nodiscard]] virtual std::uint64_t effort() const = 0;
     /// Whether the trial has used most of trial_bounds::events_max.
     [[nodiscard]] virtual bool is_near_event_bound() const = 0;

@@ -37,6 +37,7 @@ inline constexpr std::string_view only_test_parameter = "only-test";
 inline constexpr const char* examine_command = "examine";
 inline constexpr const char* reads_command = "reads";
 inline constexpr const char* operations_step_name = "operations";
+inline constexpr const char* ready_step_name = "ready";
 
 /// Whether a step or a deviation makes a disk full or lets it fail.
 [[nodiscard]] bool injects_disk_errors(const schedule&);
