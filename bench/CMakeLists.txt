@@ -45,6 +45,15 @@ endforeach()
 # The program of tools/bench growth.
 partita_add_benchmark_program(growth/overlay_growth.cpp STRICT LINK partita::studies)
 
+# tools/bench bugs builds its subjects itself. These targets give tools/lint their flags.
+file(GLOB sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} bugs/subjects/*/*.cpp)
+foreach(source IN LISTS sources)
+    string(MAKE_C_IDENTIFIER ${source} target)
+    add_library(${target} OBJECT EXCLUDE_FROM_ALL ${source})
+    target_include_directories(${target} PRIVATE bugs/subjects/common)
+    target_link_libraries(${target} PRIVATE partita::main)
+endforeach()
+
 if(PARTITA_BENCHMARK_PEERS)
     find_library(PARTITA_SIMGRID simgrid REQUIRED)
     file(GLOB peers CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_peer_simgrid.cpp)

@@ -32,9 +32,10 @@ BATCH_FILES_MAX = 16
 
 # The lines that change only because a file has moved to another library.
 MOVED_LINES = r"^(#include |$|(\}  // )?namespace partita)"
-# Sources that must not compile or change, and those that need the libraries of other simulators.
+# Sources that must not compile or change, and those that need the code of other projects.
 NOT_CHECKED = re.compile(
-    r"tests/runtime/mistakes/|tests/compatibility/releases/|bench/peers/|bench/\w+_peer_\w+\.cpp")
+    r"tests/runtime/mistakes/|tests/compatibility/releases/|bench/peers/|bench/\w+_peer_\w+\.cpp"
+    r"|bench/bugs/subjects/leveldb/repairs\.hpp")
 
 # For programs under test, which the build compiles with commands of their own.
 PLAIN_FLAGS = ("-std=c++20",)

@@ -1,5 +1,6 @@
 """Gets the sources of the subjects from Debian, and builds them with all their mutants."""
 
+import hashlib
 import os
 import shutil
 import subprocess
@@ -86,3 +87,22 @@ def build(subject: Subject) -> None:
     if (folder / "Makefile").exists():
         source = str(mutated_source(subject)) if subject.source else ""
         output_of("make", folder=folder, SOURCE=source, COMMON=str(SUBJECTS / "common"))
+
+
+def protocols_of(program: Path) -> Path:
+    """The executable with the subjects that are actors, for that build of Partita."""
+    return BUILT / "protocols" / hashlib.sha256(bytes(program)).hexdigest()[:8] / "protocols"
+
+
+def build_protocols(program: Path) -> None:
+    """The program is in `bin` of an installation or of a build directory."""
+    folder, prefix = protocols_of(program).parent, program.parents[1]
+    if (prefix / "cmake_install.cmake").exists():
+        output_of("cmake", "--install", prefix, "--prefix", folder / "partita")
+        prefix = folder / "partita"
+    package = next(prefix.glob("lib*/**/cmake/partita"), None)
+    if package is None:
+        raise BadInput(f"{program} has no libraries next to it, which the bugs of actors need")
+    output_of("cmake", "-S", SUBJECTS, "-B", folder, "-GNinja", f"-Dpartita_DIR={package}",
+              "-DCMAKE_CXX_FLAGS=-O1", "-DCMAKE_CXX_COMPILER_LAUNCHER=ccache")
+    output_of("cmake", "--build", folder)

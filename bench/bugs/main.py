@@ -1,33 +1,41 @@
 #!/usr/bin/env python3
-"""Runs default searches on known bugs, and prints how often they find them and at what cost."""
+"""Gives searches equal processor time for each bug, and prints how many they find."""
 
 import argparse
 import json
-import math
 import os
+import re
 import shlex
-import shutil
 import signal
 import sys
-from concurrent.futures import ThreadPoolExecutor
-from dataclasses import asdict
+from concurrent.futures import Executor, ProcessPoolExecutor
+from dataclasses import asdict, dataclass
+from itertools import repeat
 from pathlib import Path
 
 sys.path.insert(1, str(Path(__file__).resolve().parents[1]))
 
-from entries import COPY, Entry, prepare, read_entries  # noqa: E402
-from searches import Result, Search, result_of, run  # noqa: E402
+from building import BUILT, build, build_protocols  # noqa: E402
+from contest import Contestant, Search, problem_of_witness, result_of  # noqa: E402
+from mutating import BadInput  # noqa: E402
+from scores import Results, format_searches, format_shares, gained, shares_of  # noqa: E402
 from searching import executable, pattern, positive  # noqa: E402
-from summary import Row, format_cell, format_totals, totals_of  # noqa: E402
+from subjects import BUDGETS, NO_BUG, Bug, read_subjects  # noqa: E402
 
-ACTOR_SEEDS = 20
-PROGRAM_SEEDS = 3
-CAMPAIGN_ACTOR_TRIALS = 100_000
-# For --quick: bugs that take few trials, and the share of searches that must find them.
-QUICK_BUGS = "erases-journal-first|trusts-sender|forgets-credits|kv-strong|lease-by-clock|payments"
-QUICK_SEEDS = 8
-QUICK_TRIALS = 1_500
-QUICK_SHARE_MIN = 0.75
+
+@dataclass(frozen=True)
+class Form:
+    budgets: dict[str, int]  # by group
+    seeds: int
+    only: str = ""
+    counts_work: bool = False
+    finds_min: int = 0
+
+
+FULL = Form(BUDGETS, seeds=3)
+TUNE = Form({"mutants": 15, "actors": 5, "races": 5}, seeds=2)
+QUICK = Form({"mutants": 4_000_000, "actors": 1_000_000, "races": 1_000_000}, seeds=1,
+             counts_work=True)
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -36,156 +44,142 @@ def parse_arguments() -> argparse.Namespace:
     add = parser.add_argument
     add("--program", type=executable, help="the build to measure")
     add("--compare", type=executable, help="another build, which takes turns with it")
-    add("--actors", action="store_true", help="only the bugs of actors")
-    add("--programs", action="store_true", help="only the bugs of programs")
-    add("--unseen", action="store_true", help="only the bugs that the search was not tuned on")
-    add("--only", type=pattern, default="", help="only the bugs whose name matches")
-    add("--seeds", type=positive, help=f"default: {ACTOR_SEEDS}, for programs {PROGRAM_SEEDS}")
+    add("--floor", action="store_true", help="also measure plain randomness")
+    add("--variant", type=shlex.split, action="append", default=[], metavar="OPTIONS",
+        help="also measure the build with these options, as in --variant='--examine 0'")
+    add("--only", type=pattern, default="", help="only the open bugs whose name matches")
+    add("--seeds", type=positive, help=f"default: {FULL.seeds}")
     add("--first-seed", type=positive, default=1, help="the other seeds follow it")
-    add("--trials", type=positive, help="per search of actors; default: as `explore` decides")
-    add("--budget", type=positive, default=180, help="seconds per search of programs")
-    add("--jobs", type=positive, default=os.cpu_count(), help="searches at a time")
-    add("--no-shrink", action="store_true", help="faster, but `needs` cannot be judged")
-    add("--results", type=Path, default=COPY / "results", help="kept here, so that a run resumes")
-    add("--quick", action="store_true", help="a few bugs of actors; exit 1 if too few are found")
-    add("--speed", action="store_true", help="measure trials and operations per second instead")
-    add("--campaign", action="store_true", help="print a campaign file of the searches instead")
-    add("--packages", action="store_true", help="print the Debian packages that they need instead")
+    add("--jobs", type=positive, default=len(os.sched_getaffinity(0)), help="searches at a time")
+    add("--results", type=Path, default=BUILT / "results", help="kept here, so that a run resumes")
     add("--json", action="store_true")
+    add("--packages", action="store_true", help="print the Debian packages that it needs instead")
+    add = parser.add_mutually_exclusive_group().add_argument
+    add("--tune", dest="form", action="store_const", const=TUNE, default=FULL,
+        help="the open bugs, in ten minutes of two cores for each contestant")
+    add("--quick", dest="form", action="store_const", const=QUICK,
+        help="three minutes of counted work; exit 1 if the search finds too few")
+    add("--witnesses", action="store_true", help="check the witness of each bug instead")
     try:
-        arguments = parser.parse_args()
+        return parser.parse_args()
     except argparse.ArgumentError as error:
         parser.exit(2, f"{parser.prog}: {error}\n")
-    if arguments.quick:
-        arguments.actors, arguments.only = True, f"^({QUICK_BUGS})$"
-        arguments.seeds, arguments.trials = QUICK_SEEDS, QUICK_TRIALS
-    return arguments
 
 
-def chosen_entries(arguments: argparse.Namespace) -> list[Entry]:
-    tables = [name for name in ("actors", "programs", "unseen") if getattr(arguments, name)]
-    tables = ["speed"] if arguments.speed else tables or ["actors", "programs"]
-    return [entry for table in tables for entry in read_entries(table, arguments.only)]
+def chosen_bugs(arguments: argparse.Namespace) -> list[Bug]:
+    """With the controls, whose names end in `/none`. A selection has no sealed bug."""
+    is_whole = arguments.witnesses or (arguments.form is FULL and not arguments.only)
+    has_controls = arguments.form is FULL and not arguments.witnesses
+    bugs = [bug for subject in read_subjects()
+            for bug in subject.bugs + ([subject.control] if has_controls else [])
+            if (is_whole or not bug.is_sealed) and re.search(arguments.only, bug.name)
+            and re.search(arguments.form.only, bug.name)]
+    if not bugs:
+        raise BadInput(f"no open bug matches {arguments.only!r}")
+    return bugs
 
 
-def seeds_of(entry: Entry, arguments: argparse.Namespace) -> range:
-    usual = PROGRAM_SEEDS if entry.is_program else ACTOR_SEEDS
-    count = 1 if entry.is_control else arguments.seeds or usual
-    return range(arguments.first_seed, arguments.first_seed + count)
+def contestants_of(arguments: argparse.Namespace) -> list[Contestant]:
+    if arguments.program is None:
+        raise BadInput("expected --program")
+    contestants = [Contestant("search", arguments.program)]
+    if arguments.compare:
+        contestants.append(Contestant("other build", arguments.compare))
+    if arguments.floor:
+        contestants.append(Contestant("floor", arguments.program, ("--floor",)))
+    return contestants + [Contestant(shlex.join(options), arguments.program, tuple(options))
+                          for options in arguments.variant]
 
 
-def limit_of(entry: Entry, arguments: argparse.Namespace) -> tuple[str, ...]:
-    if entry.is_program:
-        return "--budget", f"{arguments.budget}s"
-    return ("--trials", str(arguments.trials)) if arguments.trials else ()
+def check_witnesses(pool: Executor, contestant: Contestant, bugs: list[Bug]) -> int:
+    failed = 0
+    for bug, problem in zip(bugs, pool.map(problem_of_witness, repeat(contestant), bugs)):
+        if problem:
+            print(f"{bug.name}: {problem}", flush=True)
+            failed += 1
+    print(f"{len(bugs) - failed} of {len(bugs)} witnesses show their bugs")
+    return 1 if failed else 0
 
 
-def print_campaign(entries: list[Entry], arguments: argparse.Namespace) -> None:
-    """A campaign has no budget of real time, so a search of programs gets two trials a second."""
-    actor_trials = arguments.trials or CAMPAIGN_ACTOR_TRIALS
-    for entry in entries:
-        target = str(entry.directory / entry.subject) if entry.is_program else entry.target
-        trials = 2 * arguments.budget if entry.is_program else actor_trials
-        words = ["explore", target, *entry.options, "--trials", str(trials),
-                 "--seeds", f"{arguments.first_seed}..{seeds_of(entry, arguments)[-1]}"]
-        print(f"{shlex.join(words)}  # {entry.name}")
+def run_searches(pool: Executor, contestants: list[Contestant], bugs: list[Bug],
+                 arguments: argparse.Namespace) -> dict[str, Results]:
+    """The contestants take turns, so that a slow hour of the computer affects all alike."""
+    form: Form = arguments.form
+    seeds = range(arguments.first_seed, arguments.first_seed + (arguments.seeds or form.seeds))
+    futures = {
+        (bug.name, each): [
+            pool.submit(result_of, Search(each, bug, seed, form.budgets[bug.subject.group],
+                                          form.counts_work), arguments.results)
+            for seed in (seeds[:1] if bug.own_name == NO_BUG else seeds)]
+        for bug in bugs for each in contestants}
+    results: dict[str, Results] = {each.name: {} for each in contestants}
+    width = 6 * len(seeds) + 6
+    if not arguments.json:
+        print(" " * 44 + "".join(f"{name:>{width}}" for name in results))
+    for bug in bugs:
+        for each in contestants:
+            results[each.name][bug.name] = [it.result() for it in futures[bug.name, each]]
+        if not bug.is_sealed and not arguments.json:
+            cells = (f"{format_searches(it[bug.name]):>{width}}" for it in results.values())
+            print(f"{bug.name:44}{''.join(cells)}", flush=True)
+    return results
 
 
-def measure_bugs(entries: list[Entry], builds: list[Path], arguments: argparse.Namespace) -> int:
-    rows: dict[Path, list[Row]] = {build: [] for build in builds}
-    pool = ThreadPoolExecutor(arguments.jobs)
-    try:
-        futures = {
-            (entry.name, seed, build): pool.submit(
-                result_of, Search(build, entry, seed, limit_of(entry, arguments)),
-                arguments.results, not arguments.no_shrink)
-            for entry in entries for seed in seeds_of(entry, arguments) for build in builds}
-        for entry in entries:
-            for build in builds:
-                seeds = seeds_of(entry, arguments)
-                results = [futures[entry.name, it, build].result() for it in seeds]
-                rows[build].append(Row(entry, results))
-            if not arguments.json:
-                cells = "".join(f"{format_cell(rows[build][-1]):48}" for build in builds)
-                print(f"{entry.name:22}{cells}".rstrip(), flush=True)
-    finally:
-        pool.shutdown(cancel_futures=True)
-    totals = {build: totals_of(rows[build]) for build in builds}
-    if arguments.json:
-        print(json.dumps([
-            {"program": str(build), "totals": asdict(totals[build]),
-             "bugs": {row.entry.name: [asdict(it) for it in row.results] for row in rows[build]}}
-            for build in builds]))
-    else:
-        for build in builds:
-            print(f"{build}:\n    {format_totals(totals[build])}")
-    own = totals[builds[0]]
-    has_dropped = arguments.quick and own.share < QUICK_SHARE_MIN
-    return 1 if own.false_alarms or own.errors or has_dropped else 0
+def problems_in(bugs: list[Bug], results: Results) -> list[str]:
+    """Neither depends on the bug, so they are named by their subjects."""
+    problems = [f"{each.outcome} in {bug.subject.name}: {each.text}"
+                for bug in bugs for each in results[bug.name] if each.outcome in ("alarm", "error")]
+    return problems + [f"the control of {bug.subject.name} has inconclusive trials" for bug in bugs
+                       if bug.own_name == NO_BUG and results[bug.name][0].inconclusive]
 
 
-def measure_speed(entries: list[Entry], builds: list[Path], arguments: argparse.Namespace) -> int:
-    """The builds take turns on one core. A build that does not count operations is credited with as
-    many per trial as the first."""
-    os.sched_setaffinity(0, {min(os.sched_getaffinity(0))})
-    rates: dict[str, list[dict[str, float]]] = {}
-    for entry in entries:
-        results: dict[Path, list[Result]] = {build: [] for build in builds}
-        for seed in range(arguments.first_seed, arguments.first_seed + (arguments.seeds or 1)):
-            for build in builds:
-                search = Search(build, entry, seed, limit_of(entry, arguments))
-                results[build].append(run(search, shrinks=False))
-        errors = [it.violation for each in results.values() for it in each if it.outcome == "error"]
-        if errors:
-            print(f"{entry.name}: {errors[0]}", file=sys.stderr)
-            return 1
-        first = results[builds[0]]
-        per_trial = sum(it.operations or 0 for it in first) / sum(it.trials for it in first)
-        rates[entry.name] = [rate_of(results[build], per_trial) for build in builds]
+def report(entries: list[Bug], results: dict[str, Results], arguments: argparse.Namespace) -> int:
+    bugs = [bug for bug in entries if bug.own_name != NO_BUG]
+    own, objects = results["search"], {}
+    for name, each in results.items():
+        shares, problems = shares_of(bugs, each), problems_in(entries, each)
+        changes = {"gained": gained(bugs, own, each), "lost": gained(bugs, each, own)}
+        objects[name] = {"shares": shares, "problems": problems, **changes,
+                         "bugs": {it.name: each[it.name] for it in entries if not it.is_sealed}}
         if not arguments.json:
-            cells = "".join(f"{it['trials']:8.2f} trials/s {it['operations']:8.1f} operations/s"
-                            for it in rates[entry.name])
-            print(f"{entry.name:10}{cells}", flush=True)
+            lines = [f"against it, the search has {word}: {', '.join(names) or 'none'}"
+                     for word, names in changes.items() if each is not own]
+            print("\n    ".join([f"\n{name}:\n{format_shares(shares)}", *lines, *problems]))
     if arguments.json:
-        print(json.dumps(rates))
-    elif len(builds) > 1:
-        ratios = [own["operations"] / other["operations"] for own, other in rates.values()]
-        print(f"geometric mean: {math.prod(ratios) ** (1 / len(ratios)):.2f} times the operations")
-    return 0
-
-
-def rate_of(results: list[Result], operations_per_trial: float) -> dict[str, float]:
-    seconds = sum(it.seconds for it in results)
-    operations = sum(it.trials * operations_per_trial if it.operations is None else it.operations
-                     for it in results)
-    trials = sum(it.trials for it in results)
-    return {"trials": trials / seconds, "operations": operations / seconds}
+        print(json.dumps(objects, default=asdict))
+    finds = sum(it.outcome == "found" for bug in bugs for it in own[bug.name])
+    finds_min = 0 if arguments.only else arguments.form.finds_min * (arguments.seeds or 1)
+    if finds < finds_min:
+        print(f"{finds} searches have found their bugs; expected {finds_min}", file=sys.stderr)
+    return 1 if problems_in(entries, own) or finds < finds_min else 0
 
 
 def main() -> int:
     arguments = parse_arguments()
-    entries = chosen_entries(arguments)
-    if not entries:
-        print(f"tools/bench bugs: no bug matches {arguments.only!r}", file=sys.stderr)
-        return 2
+    bugs = chosen_bugs(arguments)
+    subjects = {bug.subject.name: bug.subject for bug in bugs}.values()
     if arguments.packages:
-        print("\n".join(sorted({name for entry in entries for name in entry.packages}
-                               | {"npm" for it in entries if it.npm and not shutil.which("npm")})))
+        print("\n".join(sorted({"make", *(name for each in subjects for name in each.packages)})))
         return 0
-    prepare(entries)
-    if arguments.campaign:
-        print_campaign(entries, arguments)
-        return 0
-    if arguments.program is None:
-        print("tools/bench bugs: expected --program", file=sys.stderr)
-        return 2
-    builds: list[Path] = list(dict.fromkeys(filter(None, [arguments.program, arguments.compare])))
-    return (measure_speed if arguments.speed else measure_bugs)(entries, builds, arguments)
+    contestants = contestants_of(arguments)
+    pool = ProcessPoolExecutor(arguments.jobs)
+    try:
+        list(pool.map(build, subjects))
+        if any(each.has_own_actors for each in subjects):
+            list(pool.map(build_protocols, {each.program for each in contestants}))
+        if arguments.witnesses:
+            return check_witnesses(pool, contestants[0], bugs)
+        return report(bugs, run_searches(pool, contestants, bugs, arguments), arguments)
+    finally:
+        pool.shutdown(cancel_futures=True)
 
 
 if __name__ == "__main__":
     signal.signal(signal.SIGPIPE, signal.SIG_DFL)
     try:
         sys.exit(main())
+    except BadInput as problem:
+        print(f"tools/bench bugs: {problem}", file=sys.stderr)
+        sys.exit(2)
     except KeyboardInterrupt:
         sys.exit("tools/bench bugs: interrupted; the same command resumes")

@@ -35,6 +35,23 @@ class Subject:
         return SUBJECTS / self.name
 
     @property
+    def has_own_actors(self) -> bool:
+        """They are compiled with the libraries of each contestant."""
+        return self.group == "actors" and any(self.folder.glob("*.cpp"))
+
+    @property
+    def digest(self) -> str:
+        """Of all that a search of it depends on."""
+        common = [it for it in (SUBJECTS / "common").iterdir()
+                  if (it.stem == "protocols") == (self.group == "actors")]
+        files = [it for it in self.folder.rglob("*") if it.is_file() and it.suffix != ".schedule"]
+        return hashlib.sha256(b"".join(map(Path.read_bytes, sorted(files + common)))).hexdigest()
+
+    @property
+    def control(self) -> "Bug":
+        return Bug(self, NO_BUG)
+
+    @property
     def bugs(self) -> list["Bug"]:
         return [Bug(self, name) for name in self.bug_names]
 
@@ -57,9 +74,9 @@ class Bug:
         return [Template(word).substitute(name=self.own_name) for word in self.subject.target]
 
     def switched_off(self, text: str) -> str:
-        """A schedule or an argument without the bug."""
-        variable = self.subject.variable
-        return re.sub(rf"\b{variable}={self.own_name}(?![\w-])", f"{variable}={NO_BUG}", text)
+        """A schedule without the bug, as text or as JSON."""
+        setting = rf'\b({self.subject.variable}(=|": ?")){self.own_name}(?![\w-])'
+        return re.sub(setting, rf"\g<1>{NO_BUG}", text)
 
     @property
     def is_sealed(self) -> bool:

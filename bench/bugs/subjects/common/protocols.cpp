@@ -119,6 +119,7 @@ void log_replica::on_message(context& self, const no_leader& message) {
 std::size_t log_replica::majority_length(const std::map<node_id, std::size_t>& lengths) const {
     if (lengths.size() < majority()) return 0;
     std::vector<std::size_t> sorted;
+    sorted.reserve(lengths.size());
     for (const auto& each : lengths) sorted.push_back(each.second);
     std::ranges::sort(sorted);
     return sorted[sorted.size() - majority()];

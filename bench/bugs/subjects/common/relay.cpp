@@ -14,8 +14,10 @@ int main() {
                 return R"({"type":"fail","error":"no connection"})";
             return servers.read_line(server).value_or(R"({"error":"no answer"})");
         };
-        const std::string answer = ask(json_field(request, "server"));
-        const std::string leader = json_field(answer, "leader");
-        std::cout << (leader.empty() ? answer : ask(leader)) << std::endl;
+        std::string answer = ask(json_field(request, "server"));
+        if (const std::string leader = json_field(answer, "leader"); !leader.empty())
+            answer = ask(leader);
+        if (!json_field(answer, "leader").empty()) answer = R"({"type":"fail"})";
+        std::cout << answer << std::endl;
     }
 }

@@ -14,6 +14,7 @@ all: server relay ctl
 server: $(PACKAGES:%=$(SOURCE)/%/mutant.go)
 	mkdir -p $(LIBRARY)
 	ln -sf $(addprefix $(SOURCE)/,etcdserver pkg raft wal) $(LIBRARY)
+	go vet ./kv
 	go build -buildvcs=false -ldflags=-w -o $@ ./kv
 
 $(SOURCE)/%/mutant.go: mutant.go

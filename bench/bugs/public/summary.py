@@ -74,10 +74,6 @@ class Totals(Finds):
     median_why_seconds: float | None
     shapes: dict[str, dict[str, Shape]]  # of "actors" and of "programs", without the controls
 
-    @property
-    def share(self) -> float:
-        return self.searches_that_found / self.searches if self.searches else 1
-
 
 def totals_of(rows: list[Row]) -> Totals:
     bugs = [row for row in rows if not row.entry.is_control]

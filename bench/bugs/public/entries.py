@@ -8,7 +8,7 @@ import tomllib
 from dataclasses import dataclass, field
 from pathlib import Path
 
-FOLDER = Path(__file__).resolve().parent
+FOLDER = Path(__file__).resolve().parents[1]
 ROOT = FOLDER.parents[1]
 # The searches run in a copy, which can hold npm's packages. It is as deep as the original, so
 # relative paths keep their meaning.

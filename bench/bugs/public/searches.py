@@ -21,7 +21,7 @@ class Search:
     program: Path
     entry: Entry
     seed: int
-    limit: tuple[str, ...]  # `--trials N`, `--budget DURATION`, or nothing for the default
+    limit: tuple[str, ...]  # `--trials N`, `--budget DURATION`, or nothing; and `--floor`
 
 
 @dataclass
