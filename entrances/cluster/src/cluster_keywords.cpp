@@ -81,7 +81,6 @@ result<void> apply_children(layout_builder& builder, const cluster_line& line) {
 }
 
 result<void> apply_recovers(layout_builder& builder, const cluster_line& line) {
-    builder.layout.has_recovery_bound = true;
     builder.defaults.recovers = joined(line.words, " ");
     return recovery_bound(builder.defaults.recovers).map([](duration) {});
 }

@@ -12,7 +12,8 @@ namespace partita::detail {
 
 result<duration> recovery_bound(const std::string& value) {
     using namespace std::chrono_literals;
-    const auto bound = parse_duration(value == "off" ? usual_recovery_bound : value);
+    const auto bound =
+        parse_duration(value == "off" || value == "auto" ? usual_recovery_bound : value);
     if (bound && *bound >= 1s && *bound <= 24h) return *bound;
     return fail(error_code::bad_input,
                 "recovers: found " + shown(value) + ", expected 1s to 24h, or off");

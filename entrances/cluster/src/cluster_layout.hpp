@@ -137,7 +137,6 @@ struct cluster_layout {
     bool awaits_announcement = false;     ///< `ready: announced`
     bool hopes_for_announcement = false;  ///< an image has test commands
     bool limits_memory = false;
-    bool has_recovery_bound = false;   ///< from a line `recovers`
     std::vector<std::string> remarks;  ///< see application::remarks
     bool is_one_program = false;       ///< there is no file; see cluster_file::of_one_program()
     std::string search_path;           ///< see program::search_path
@@ -171,7 +170,7 @@ struct cluster_defaults {
     std::vector<std::size_t> parameter_lines;        ///< the line of each parameter
     std::map<std::string, word_list> varied_values;  ///< see application::varied_values
     std::string children = "on";
-    std::string recovers{usual_recovery_bound};
+    std::string recovers = "auto";  ///< usual_recovery_bound, which the user has not promised
     std::string processors = "auto";
     std::string delay_max = "off";
     std::string date{};  ///< empty: the usual one

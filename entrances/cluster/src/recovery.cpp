@@ -127,9 +127,11 @@ class recovery {
 
     /// Whether the user has said how long the recovery may take.
     [[nodiscard]] bool has_own_bound() const {
-        const bool is_short_test =
-            shared_.lab->sets(runner_parameter) && bound_ == short_test_bound;
-        return cluster_.has_recovery_bound || (shared_.lab->sets("recovers") && !is_short_test);
+        const settings& parameters = *shared_.parameters;
+        const bool is_short_test = parameters.has(runner_parameter) &&
+                                   !parameters.is(runner_parameter, "none") &&
+                                   bound_ == short_test_bound;
+        return !parameters.is("recovers", "auto") && !is_short_test;
     }
 
     void run_clients() {

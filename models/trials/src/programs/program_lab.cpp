@@ -27,10 +27,6 @@ bool program_lab::is_near_event_bound() const {
     return parts_.world.events_handled() >= events_max_of(parts_.schedule) / 4 * 3;
 }
 
-bool program_lab::sets(std::string_view parameter) const {
-    return parts_.schedule.source->application.parameters.contains(std::string(parameter));
-}
-
 void program_lab::halt(const std::vector<node_id>& nodes, duration time) {
     node_control_port& control = parts_.world.control();
     for (const node_id each : nodes) {

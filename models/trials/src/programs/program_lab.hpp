@@ -13,7 +13,6 @@ class program_lab final : public trial_lab {
 
     std::uint64_t effort() const override;
     bool is_near_event_bound() const override;
-    bool sets(std::string_view parameter) const override;
     void halt(const std::vector<node_id>&, duration) override;
     undisturbed_facts undisturbed() override;
     bool progresses_after(const time_skip&) override;

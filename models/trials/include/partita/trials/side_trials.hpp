@@ -5,7 +5,6 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include <partita/runtime/ids.hpp>
@@ -51,8 +50,6 @@ class trial_lab {
     [[nodiscard]] virtual std::uint64_t effort() const = 0;
     /// Whether the trial has used most of trial_bounds::events_max.
     [[nodiscard]] virtual bool is_near_event_bound() const = 0;
-    /// Whether the schedule has a value for the parameter.
-    [[nodiscard]] virtual bool sets(std::string_view parameter) const = 0;
     /// Halts these machines for that time, while their clocks go on.
     virtual void halt(const std::vector<node_id>&, duration) = 0;
 
