@@ -32,11 +32,11 @@ class Contestant:
         return subprocess.run([self.program_for(bug), *arguments], cwd=folder_of(bug.subject),
                               stdin=subprocess.DEVNULL, capture_output=True, text=True)
 
-    def exit_code_of(self, bug: Bug, schedule: str) -> int:
+    def run(self, bug: Bug, schedule: str, *options: str) -> "subprocess.CompletedProcess[str]":
         with tempfile.NamedTemporaryFile("w", suffix=".schedule") as file:
             file.write(schedule.replace("cluster=../", "cluster="))
             file.flush()
-            return self.call(bug, "run", file.name, "--watchdog", "1m").returncode
+            return self.call(bug, "run", file.name, "--watchdog", "1m", *options)
 
 
 @dataclass(frozen=True)
@@ -80,7 +80,7 @@ def judge(search: Search, report: dict[str, Any], cost: float, corpus: Path) -> 
     entry = contestant.call(bug, "corpus", "show", report["counterexamples"][0], "--json",
                             "--corpus", str(corpus))
     schedule = json.dumps(json.loads(entry.stdout)["schedule"])
-    control = contestant.exit_code_of(bug, bug.switched_off(schedule))
+    control = contestant.run(bug, bug.switched_off(schedule)).returncode
     return Result(OUTCOMES.get(control, "error"), *figures,
                   "{property}: {kind}: {explanation}".format(**report["violation"]), schedule)
 
@@ -126,8 +126,8 @@ def problem_of_witness(contestant: Contestant, bug: Bug) -> str:
     if not bug.witness.exists():
         return "it has no witness"
     schedule = bug.witness.read_text(encoding="utf-8")
-    if (code := contestant.exit_code_of(bug, schedule)) != VIOLATED:
+    if (code := contestant.run(bug, schedule).returncode) != VIOLATED:
         return f"its witness ends with exit code {code}"
-    if (code := contestant.exit_code_of(bug, bug.switched_off(schedule))) != HOLDS:
+    if (code := contestant.run(bug, bug.switched_off(schedule)).returncode) != HOLDS:
         return f"without the bug, its witness ends with exit code {code}"
     return ""

@@ -8,6 +8,7 @@ import re
 import shlex
 import signal
 import sys
+from collections import Counter
 from concurrent.futures import Executor, ProcessPoolExecutor
 from dataclasses import asdict, dataclass
 from itertools import repeat
@@ -17,6 +18,7 @@ sys.path.insert(1, str(Path(__file__).resolve().parents[1]))
 
 from building import BUILT, build, build_protocols  # noqa: E402
 from contest import Contestant, Search, problem_of_witness, result_of  # noqa: E402
+from damage import count_damage, format_damage, has_marks  # noqa: E402
 from mutating import BadInput  # noqa: E402
 from scores import Results, format_searches, format_shares, gained, shares_of  # noqa: E402
 from searching import executable, pattern, positive  # noqa: E402
@@ -60,6 +62,7 @@ def parse_arguments() -> argparse.Namespace:
     add("--quick", dest="form", action="store_const", const=QUICK,
         help="three minutes of counted work; exit 1 if the search finds too few")
     add("--witnesses", action="store_true", help="check the witness of each bug instead")
+    add("--damage", action="store_true", help="count how often differing replicas are noticed")
     try:
         return parser.parse_args()
     except argparse.ArgumentError as error:
@@ -69,11 +72,12 @@ def parse_arguments() -> argparse.Namespace:
 def chosen_bugs(arguments: argparse.Namespace) -> list[Bug]:
     """With the controls, whose names end in `/none`. A selection has no sealed bug."""
     is_whole = arguments.witnesses or (arguments.form is FULL and not arguments.only)
-    has_controls = arguments.form is FULL and not arguments.witnesses
+    has_controls = arguments.form is FULL and not arguments.witnesses and not arguments.damage
     bugs = [bug for subject in read_subjects()
             for bug in subject.bugs + ([subject.control] if has_controls else [])
             if (is_whole or not bug.is_sealed) and re.search(arguments.only, bug.name)
-            and re.search(arguments.form.only, bug.name)]
+            and re.search(arguments.form.only, bug.name)
+            and (has_marks(bug) or not arguments.damage)]
     if not bugs:
         raise BadInput(f"no open bug matches {arguments.only!r}")
     return bugs
@@ -101,11 +105,28 @@ def check_witnesses(pool: Executor, contestant: Contestant, bugs: list[Bug]) -> 
     return 1 if failed else 0
 
 
+def measure_damage(pool: Executor, contestants: list[Contestant], bugs: list[Bug],
+                   seeds: range) -> int:
+    for each in contestants:
+        futures = [(bug, pool.submit(count_damage, each, bug, seed))
+                   for bug in bugs for seed in seeds]
+        for name in dict.fromkeys(bug.subject.name for bug in bugs):
+            counts: Counter[tuple[bool, bool]] = sum(
+                (it.result() for bug, it in futures if bug.subject.name == name), Counter())
+            print(f"{each.name}, {name}: violated are {format_damage(counts)}", flush=True)
+    return 0
+
+
+def seeds_of(arguments: argparse.Namespace) -> range:
+    first: int = arguments.first_seed
+    return range(first, first + (arguments.seeds or arguments.form.seeds))
+
+
 def run_searches(pool: Executor, contestants: list[Contestant], bugs: list[Bug],
                  arguments: argparse.Namespace) -> dict[str, Results]:
     """The contestants take turns, so that a slow hour of the computer affects all alike."""
     form: Form = arguments.form
-    seeds = range(arguments.first_seed, arguments.first_seed + (arguments.seeds or form.seeds))
+    seeds = seeds_of(arguments)
     futures = {
         (bug.name, each): [
             pool.submit(result_of, Search(each, bug, seed, form.budgets[bug.subject.group],
@@ -169,6 +190,8 @@ def main() -> int:
             list(pool.map(build_protocols, {each.program for each in contestants}))
         if arguments.witnesses:
             return check_witnesses(pool, contestants[0], bugs)
+        if arguments.damage:
+            return measure_damage(pool, contestants, bugs, seeds_of(arguments))
         return report(bugs, run_searches(pool, contestants, bugs, arguments), arguments)
     finally:
         pool.shutdown(cancel_futures=True)

@@ -7,7 +7,7 @@
 namespace partita::detail {
 
 /// The odds of the shapes of actors, by the names in actor_shapes.cpp. Measure a change with
-/// `tools/bench bugs --actors`.
+/// `tools/bench bugs --public --actors`.
 struct actor_odds_table {
     struct ratio {
         std::uint32_t parts;

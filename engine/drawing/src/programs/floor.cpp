@@ -84,7 +84,7 @@ class floor_shapes final : public shape_table {
         }
         const duration scale = app_.runs_programs ? pick(std::array{1s, 3s, 8s}, random_)
                                                   : pick(std::array{30ms, 150ms, 600ms}, random_);
-        if (!kinds_.empty() && !has_one_machine(app_)) trial.steps = draw_storm(scale);
+        if (!kinds_.empty() && !has_one_machine(app_)) add_storm(trial, scale);
         const std::size_t clients =
             app_.runs_programs ? SIZE_MAX : std::max<std::size_t>(app_.clients_most, 1);
         trial = restrict_to_plan(app_, plan_, {.commands = SIZE_MAX, .clients = clients},
@@ -100,9 +100,11 @@ class floor_shapes final : public shape_table {
     [[nodiscard]] duration up_to(duration most) { return 1ms * random_.between(1, most / 1ms); }
 
     /// One fault after another, of which some overlap, with work before and during each.
-    [[nodiscard]] std::vector<step> draw_storm(duration scale) {
+    void add_storm(schedule& trial, duration scale) {
         const cluster_offer offer = app_.cluster_offer ? *app_.cluster_offer : cluster_offer{};
-        timed_steps all;
+        if (!offer.draw_calls && app_.draw_workload) app_.draw_workload(trial, random_);
+        timed_steps all(app_, trial.steps);
+        all.length = 0s;
         std::vector<work_burst> bursts;
         for (std::int64_t left = random_.between(8, 24); left > 0; --left) {
             const duration begin = all.length + up_to(scale / 2) + 10ms;
@@ -128,7 +130,7 @@ class floor_shapes final : public shape_table {
         for (const timed_command& each : offer.draw_calls ? offer.draw_calls({}, bursts, random_)
                                                           : std::vector<timed_command>{})
             all.steps.emplace(each.time, each.line);
-        return all.in_order();
+        trial.steps = all.in_order();
     }
 
     [[nodiscard]] command draw_command() {

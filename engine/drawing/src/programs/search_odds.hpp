@@ -20,7 +20,7 @@ struct percent_chance {
 };
 
 /// The odds of a random search of programs. The weight of each fault is in the row of its kind.
-/// `tools/bench bugs` shows the trials and finds of each shape.
+/// `tools/bench bugs --public` shows the trials and finds of each shape.
 struct program_search_odds {
     using milliseconds = std::chrono::milliseconds;
     using seconds = std::chrono::seconds;
