@@ -1,0 +1,55 @@
+"""check_livelocks.py PARTITA [TEST...]: trials that run away, and those that only wait."""
+import json
+import unittest
+
+from cluster_case import ClusterCase, write
+
+# After a pause of its machine, it polls for as many seconds as its argument says.
+POLLER = """import os, sys, time
+start = time.monotonic()
+time.sleep(1)
+if time.monotonic() - start > 1.5:
+    while time.monotonic() - start < float(sys.argv[1]):
+        for _ in range(200): os.getppid()
+        print('the lock is held, attempt at', time.monotonic(), file=sys.stderr)
+        time.sleep(0.001)
+"""
+PAUSE = "--with=wait 500ms", "--with=fault pause n1", "--with=wait 2s"
+
+
+class Livelocks(ClusterCase):
+    def poll(self, *words, seconds, code):
+        write("poll.py", POLLER)
+        command = "--", "python3", "-S", "poll.py", seconds
+        return json.loads(self.partita(*words, "--json", *command, code=code))
+
+    def test_a_loop_without_progress_is_reported_with_what_it_repeats(self):
+        violation = self.poll("run", *PAUSE, seconds="inf", code=1)["violation"]
+        self.assertEqual((violation["property"], violation["kind"]), ("recovers", "livelock"))
+        self.assertRegex(violation["explanation"], r"printed `the lock is held.*` [\d,]+ times")
+
+    def test_a_program_that_polls_until_a_timer_expires_holds(self):
+        self.poll("run", *PAUSE, seconds="12", code=0)
+
+    def test_a_cut_before_the_time_that_the_user_allows_is_inconclusive(self):
+        report = self.poll("run", *PAUSE, "--set=recovers=10m", seconds="inf", code=4)
+        self.assertEqual(report["violation"]["kind"], "livelock")
+
+    def test_a_search_finds_it(self):
+        report = self.poll("explore", "--kinds=pause:2s", "--trials=20", "--no-shrink", "--no-save",
+                           seconds="inf", code=1)
+        self.assertEqual(report["violation"]["kind"], "livelock")
+
+
+class Deadlines(ClusterCase):
+    def test_the_trial_that_the_budget_cuts_is_named(self):
+        words = "explore", "--budget=300ms", "--json", "--no-save"
+        command = "--", "sh", "-c", "while :; do :; done"
+        report = json.loads(self.partita(*words, *command, code=4))
+        self.assertEqual([it["name"] for it in report["excuses"]], ["cut-trial"])
+        report = json.loads(self.partita(*words, "--set=no-excuse=cut-trial", *command, code=4))
+        self.assertIn("trial did not end", json.dumps(report["first_inconclusive"]))
+
+
+if __name__ == "__main__":
+    unittest.main()
