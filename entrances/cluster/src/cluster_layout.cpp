@@ -16,7 +16,7 @@ result<duration> recovery_bound(const std::string& value) {
         parse_duration(value == "off" || value == "auto" ? usual_recovery_bound : value);
     if (bound && *bound >= 1s && *bound <= 24h) return *bound;
     return fail(error_code::bad_input,
-                "recovers: found " + shown(value) + ", expected 1s to 24h, or off");
+                "recovers: found " + shown(value) + ", expected 1s to 24h, auto or off");
 }
 
 std::vector<node_id> cluster_layout::nodes_with(host_role role) const {

@@ -12,7 +12,6 @@
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
 #include <partita/trials/printed_history.hpp>
-#include <partita/trials/test_parameters.hpp>
 
 #include "cluster_control.hpp"
 #include "containers/steady_servers.hpp"
@@ -112,7 +111,7 @@ class recovery {
         try {
             runaway_watch watch(trial_, cluster_, shared_, bound_);
             phase();
-            if (!has_given_up_) watch.note_end();
+            watch.note_end(has_given_up_);
         } catch (const runaway& error) {
             cut = error;
         }
@@ -120,18 +119,10 @@ class recovery {
         control_.allow_deviations(false);
         const std::string waits = waits_of(cut->busiest).text;
         std::string text = cut->description + (waits.empty() ? "" : ", and at the end " + waits);
-        const bool is_promised = has_own_bound();
-        if (is_promised) text += ". That is within the time that `recovers` allows";
-        (void)give_up(cut->busiest, {"livelock", text, !is_promised});
-    }
-
-    /// Whether the user has said how long the recovery may take.
-    [[nodiscard]] bool has_own_bound() const {
-        const settings& parameters = *shared_.parameters;
-        const bool is_short_test = parameters.has(runner_parameter) &&
-                                   !parameters.is(runner_parameter, "none") &&
-                                   bound_ == short_test_bound;
-        return !parameters.is("recovers", "auto") && !is_short_test;
+        text += cut->is_violation
+                    ? "; if it only needs more time, set `recovers`"
+                    : "; `recovers` allows more time, but the trial was too long to go on";
+        (void)give_up(cut->busiest, {"livelock", text, cut->is_violation});
     }
 
     void run_clients() {

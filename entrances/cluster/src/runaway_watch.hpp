@@ -28,6 +28,7 @@ struct stagnation {
 struct runaway {
     node_id busiest;
     std::string description;
+    bool is_violation = true;  ///< false if the user has allowed more time
 };
 
 /// Watches a disturbed trial for as long as it exists.
@@ -38,8 +39,8 @@ class runaway_watch final : private output_observer {
     runaway_watch& operator=(const runaway_watch&) = delete;
     ~runaway_watch();
 
-    /// Call if the recovery has ended without giving up.
-    void note_end();
+    /// Call when the recovery has ended. Ends a side trial that has begun its leaps.
+    void note_end(bool has_given_up);
 
    private:
     struct repeated_line {
@@ -69,13 +70,13 @@ class runaway_watch final : private output_observer {
     supervised_resources& shared_;
     trial_lab& lab_;
     duration bound_;
+    bool is_patient_;
     output_observer* next_;  // may be null
     note_cursor notes_{trial_};
     std::uint64_t milestones_ = 0;
     std::uint64_t next_look_ = 0;  // an effort
     std::optional<mark> mark_;
     std::map<std::pair<node_id, std::uint32_t>, repeated_line> lines_;  // since then, by wording
-    int leaps_ = 0;
     time_point leap_end_{};
 };
 

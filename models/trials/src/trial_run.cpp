@@ -216,7 +216,8 @@ class trial_run final : private venue, private trial_control {
         options.seed = schedule_.seed;
         options.latency = schedule_.latency;
         options.link = schedule_.link;
-        options.events_max = events_max_of(schedule_);
+        // A side trial may begin its leaps near the bound.
+        options.events_max = events_max_of(schedule_) * (query.task != nullptr ? 2 : 1);
         options.pending_max = bounds.pending_max * bound_factor_of(schedule_);
         options.node.mailbox_max = bounds.mailbox_max;
         options.node.channels = schedule_.channels;

@@ -24,7 +24,7 @@ std::uint64_t program_lab::effort() const {
 }
 
 bool program_lab::is_near_event_bound() const {
-    return parts_.world.events_handled() >= events_max_of(parts_.schedule) / 4 * 3;
+    return parts_.world.events_handled() >= events_max_of(parts_.schedule) / 20 * 19;
 }
 
 void program_lab::halt(const std::vector<node_id>& nodes, duration time) {

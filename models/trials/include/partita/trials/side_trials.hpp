@@ -29,7 +29,7 @@ struct undisturbed_cache {
     std::map<std::string, undisturbed_facts> entries{};
 };
 
-/// From this effort on, a trial lets the rest of its time pass in a few leaps.
+/// From this effort on, a trial lets the rest of its time pass in leaps.
 struct time_skip {
     std::uint64_t effort = 0;
     std::uint64_t effort_max = 0;  ///< that it may add
