@@ -259,7 +259,8 @@ struct process_runner::pool {
     }
 
     [[nodiscard]] std::size_t chunk_size() const {
-        if (window_ < requests_.size()) return 1;
+        // A slow trial would hold back the reports of its chunk, and the budget would end at these.
+        if (window_ < requests_.size() || budgets().shares_worker) return 1;
         const double by_time =
             trial_ns_ > 0 ? chunk_ns / trial_ns_ : static_cast<double>(chunk_first);
         const std::size_t share =
