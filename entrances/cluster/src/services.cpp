@@ -129,6 +129,21 @@ std::vector<service> services_of(live_trial& trial, const cluster_layout& cluste
     return services;
 }
 
+/// Its entry in undisturbed_facts::services, if it has one.
+std::optional<std::set<std::string>> expectation_of(const service& subject, live_trial& trial,
+                                                    trial_lab& lab) {
+    const auto is_admin = [](const operation& it) { return it.command.name == admin_command; };
+    const undisturbed_facts facts =
+        lab.undisturbed(std::ranges::any_of(trial.history(), is_admin) ? undisturbed_sort::operated
+                                                                       : undisturbed_sort::usual);
+    if (!facts.services.contains(subject.name)) return std::nullopt;
+    // A command may need data, which the faults can have kept from the store.
+    if (subject.changes_roles &&
+        !lab.undisturbed(undisturbed_sort::empty).services.contains(subject.name))
+        return std::nullopt;
+    return facts.services.at(subject.name);
+}
+
 /// Lost data is the worse failure, but the property `recovers` is checked first.
 bool has_wrong_history(live_trial& trial, const cluster_layout& cluster) try {
     const std::vector<node_id> none;
@@ -153,7 +168,12 @@ void measure_if_undisturbed(live_trial& trial, const cluster_layout& cluster,
     const trial_lab& lab = *resources_of(trial, cluster).lab;
     if (lab.task == nullptr || lab.task->skip) return;
     lab.task->facts = {lab.effort() - lab.setup_effort, trial.control()->now() - lab.setup_time};
-    measure_services(trial, services_of(trial, cluster, earlier_lines, true), lab.task->facts);
+    const undisturbed_sort sort = lab.task->sort;
+    std::vector<service> services =
+        services_of(trial, cluster, earlier_lines, sort != undisturbed_sort::usual);
+    if (sort == undisturbed_sort::empty)
+        std::erase_if(services, std::not_fn(&service::changes_roles));
+    measure_services(trial, services, lab.task->facts);
 }
 
 std::optional<recovery_failure> check_service(live_trial& trial, const cluster_layout& cluster,
@@ -164,19 +184,20 @@ std::optional<recovery_failure> check_service(live_trial& trial, const cluster_l
     if (auto failure =
             cluster.workload ? check_updates(trial, cluster, earlier_lines, bound) : std::nullopt)
         return failure;
-    // Without its excuse, even a failed attempt of this check would be a violation.
-    const bool with_admin = (shared.has_fault_step || trial.control()->deviations_met() != 0 ||
-                             shared.last_operation != time_point{}) &&
-                            !refused_excuses::parse(shared.parameters->value(no_excuse_parameter))
-                                 .value()
-                                 .contains(excuse::admin_failure);
+    const bool with_admin = shared.has_fault_step || trial.control()->deviations_met() != 0 ||
+                            shared.last_operation != time_point{};
     for (const service& each : services_of(trial, cluster, earlier_lines, with_admin)) {
         const time_point limit = later(trial.control()->now(), bound);
         service_check check(each, shared);
         if (check.works_as_usual()) continue;
-        const undisturbed_facts usual = shared.lab->undisturbed();
-        if (!usual.services.contains(each.name)) continue;
-        const std::set<std::string>& required = usual.services.at(each.name);
+        const std::optional<std::set<std::string>> expected =
+            expectation_of(each, trial, *shared.lab);
+        if (!expected && (check.works_in_next_round({}) ||
+                          shared.excuses.grant(excuse::unproven_call, "`" + each.name + "`")))
+            continue;
+        if (!expected)
+            throw bound_reached{"a call failed that was not shown to work without faults"};
+        const std::set<std::string>& required = *expected;
         for (std::uint64_t round = 0; !check.works_in_next_round(required); ++round) {
             if (round == 0 && has_wrong_history(trial, cluster)) return std::nullopt;
             const duration time_left = limit - trial.control()->now();

@@ -139,8 +139,8 @@ class step_writer {
         const auto key = key_of(request);
         if (key && function.arguments.back().kind == argument_kind::offset && random_.chance(1, 2))
             request.arguments.back() = std::to_string(random_.below(updates_by_key_[*key] + 1));
-        const std::uint64_t first = offer_.workload->first_single_key;
-        if (!key || first == 0 || function.is_removal ||
+        const std::uint64_t first = offer_.workload->shared_keys;
+        if (!key || offer_.workload->only_grows || function.is_removal ||
             !random_.chance(single_keys_percent_.value(), whole))
             return;
         // A read takes the newest such key, which a stale server lacks.
@@ -205,7 +205,7 @@ std::vector<const operation*> draw_mix(const repertoire& offer, random_source& r
 
 /// Keys that are written once keep the evidence of a loss, and shared ones make calls conflict.
 std::uint64_t draw_single_keys_percent(const repertoire& offer, random_source& random) {
-    if (offer.workload->first_single_key == 0) return 0;
+    if (offer.workload->shared_keys == 0 || offer.workload->only_grows) return 0;
     return sample(weighted({{1, 10}, {1, 50}, {1, 90}}), random);
 }
 
@@ -327,7 +327,7 @@ std::vector<step> draw_lasting_updates(const repertoire& offer, const std::vecto
                                        random_source& random) {
     constexpr std::uint64_t all_percent = 100;
     const workload& row = *offer.workload;
-    if (!row.only_grows && row.first_single_key == 0) return {};
+    if (!row.only_grows && row.shared_keys == 0) return {};
     step_writer steps(offer, random);
     steps.follow(earlier);
     steps.vary_targets(all_percent);

@@ -26,7 +26,8 @@ outcome run_unreviewed(const prepared_schedule& schedule, std::span<const decisi
     std::optional<prepared_schedule> amended;
     std::map<std::string, std::string> amendments;
     for (int count = 0;; ++count) {
-        if (query.task != nullptr) *query.task = {.skip = query.task->skip};
+        if (query.task != nullptr)
+            *query.task = {.skip = query.task->skip, .sort = query.task->sort};
         trial_attempt attempt =
             attempt_trial(amended ? *amended : schedule, decisions, query, config, space);
         if (!attempt.has_cache_failed) {

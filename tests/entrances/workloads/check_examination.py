@@ -182,7 +182,24 @@ class Services(SetCase):
         steps = *ADD, "admin compact server=c", "admin compact server=a", *RESTART
         self.assertEqual(self.kind(self.replicas("no-compact", self.ADMIN), *steps),
                          "server does not serve")
+        self.partita("run", "a.schedule", "--set=no-excuse=admin-failure", code=1)
         self.steps(self.replicas("compacts-once", self.ADMIN), *steps)
+
+    def test_a_call_that_fails_without_faults_too_is_named(self):
+        report = self.steps(self.replicas("", "admin never: false"), *ADD, "admin never", *RESTART)
+        self.assertIn("unproven-call", [it["name"] for it in report["excuses"]])
+        self.partita("run", "a.schedule", "--set=no-excuse=unproven-call", code=4)
+
+    def test_an_unused_admin_line_changes_nothing(self):
+        file = self.replicas("no-write", "admin crash: sh -c 'kill -SEGV $$'")
+        self.assertEqual(self.kind(file, *ADD, *RESTART), "server does not serve")
+
+    def test_each_key_must_take_updates_again(self):
+        file = self.cluster("workload: kv", "op get: sh -c 'cat ${key}; true'",
+                            "op put: sh -c 'mkdir ${key}.lock && echo ${value} > ${key} && "
+                            "sleep 1 && rmdir ${key}.lock'")
+        self.assertEqual(self.kind(file, "op put 3 1", "wait 500ms", "fault kill store"),
+                         "operation fails")
 
     def test_a_default_search_finds_the_broken_server(self):
         report = self.search(self.replicas("no-write", "faults: kill, at most 1", "recovers: 5s",

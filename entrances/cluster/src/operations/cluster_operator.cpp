@@ -83,17 +83,19 @@ std::string cluster_operator::perform(const std::string& name,
     }
 }
 
+std::string cluster_operator::try_command(const std::string& name, const std::string& server) {
+    const operation_plan& plan = *cluster_.operations;
+    const operator_command& command = plan.admin.at(name);
+    const network_host target = present_server(cluster_.operated_servers(), server, shared_.absent);
+    const word_list words = filled_in(command.words, {{contact_placeholder, target.name}});
+    note("runs `" + shell_line(words) + "`" + (command.is_local ? " on " + target.name : ""));
+    return run(command.is_local ? target.node : plan.machine, words, command_time_max);
+}
+
 std::string cluster_operator::administer(const std::string& name, const std::string& server) {
     const std::string title = "admin " + name;
     return perform(title, [&]() -> std::string {
-        const operation_plan& plan = *cluster_.operations;
-        const operator_command& command = plan.admin.at(name);
-        const network_host target =
-            present_server(cluster_.operated_servers(), server, shared_.absent);
-        const word_list words = filled_in(command.words, {{contact_placeholder, target.name}});
-        note("runs `" + shell_line(words) + "`" + (command.is_local ? " on " + target.name : ""));
-        const std::string problem =
-            run(command.is_local ? target.node : plan.machine, words, command_time_max);
+        const std::string problem = try_command(name, server);
         if (problem.empty()) return "";
         if (!shared_.excuses.grant(excuse::admin_failure, "`" + title + "`"))
             self_.note(program_exit{true, problem});

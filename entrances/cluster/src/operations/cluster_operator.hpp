@@ -29,6 +29,8 @@ class cluster_operator {
     /// Runs the command once. Requires: the plan has it, and `server` is empty or one of those that
     /// can be operated.
     [[nodiscard]] std::string administer(const std::string& name, const std::string& server);
+    /// The same for a check, which is not counted and judges the result itself.
+    [[nodiscard]] std::string try_command(const std::string& name, const std::string& server);
     /// Waits for all earlier changes first. Requires: the plan of the node allows it.
     [[nodiscard]] std::string change(node_change, node_id);
     /// Runs operation_plan::cold_start.

@@ -149,18 +149,16 @@ command_definition change_step(const change_row& row, const shared_file& file) {
             .disturbs = true};
 }
 
-/// See service::attempt. It is no step, and a search does not count it.
+/// See service::attempt.
 std::optional<std::string> attempt_admin(live_trial& trial, const cluster_layout& cluster,
                                          const std::string& name, const std::string& server) {
     supervised_resources& shared = resources_of(trial, cluster);
     operator_state& state = *shared.operations;
-    const auto counts = shared.operation_counts;
     const auto problem = std::make_shared<std::optional<std::string>>();
     state.begin(cluster.operations->machine,
-                [=](cluster_operator& it) { *problem = it.administer(name, server); });
+                [=](cluster_operator& it) { *problem = it.try_command(name, server); });
     if (!trial.control()->run_until([&] { return problem->has_value(); }, time_for_jobs(cluster)))
         throw bound_reached{"an `admin` command did not end"};
-    shared.operation_counts = counts;
     return problem->value().empty() || state.has_failed_program ? std::nullopt : *problem;
 }
 

@@ -52,6 +52,19 @@ class function_prober {
         return answer.error;
     }
 
+    /// The same for an update of that key, on any of the servers.
+    [[nodiscard]] std::optional<std::string> attempt_key(const std::string& key,
+                                                         const word_list& servers) {
+        prober::answer answer;
+        for (std::size_t left = servers.size(); left > 0; --left, ++turn_) {
+            workloads::call update = workloads::draw_probe(row_, last_unique_);
+            update.arguments.front() = key;
+            answer = store_.call(update, servers[turn_ % servers.size()]);
+            if (answer.operation || store_.is_decided()) return std::nullopt;
+        }
+        return answer.error;
+    }
+
    private:
     [[nodiscard]] workloads::call prepare(const workloads::operation& function,
                                           const std::string& server) {
@@ -71,8 +84,24 @@ class function_prober {
     const workloads::workload& row_;
     std::set<std::uint32_t> holders_;
     prober store_;
+    std::size_t turn_ = 0;                // of the server that has last taken a key
     std::uint64_t last_unique_ = 30'000;  // beyond those of check_updates()
 };
+
+/// Those that the first function has updated, or all that it may, apart from the single ones.
+std::set<std::string> keys_to_try(const workloads::workload& row, const client_history& earlier,
+                                  bool takes_all) {
+    std::set<std::string> keys;
+    for (std::uint64_t key = 0; key < row.shared_keys; ++key) {
+        const auto updates_key = [&](const client_operation& it) {
+            return it.function == row.operations.front().function &&
+                   it.key == history_value{static_cast<std::int64_t>(key)};
+        };
+        if (takes_all || std::ranges::any_of(earlier, updates_key))
+            keys.insert(std::to_string(key));
+    }
+    return keys;
+}
 
 }  // namespace
 
@@ -141,6 +170,17 @@ std::vector<service> services_of_workload(live_trial& trial, const cluster_layou
                             .usual_servers = servers,
                             .attempt = [store, &function](const std::string& it) {
                                 return store->attempt(function, it);
+                            }});
+    }
+    // A key may have a partition or a shard of its own.
+    const word_list servers = present_servers(workload, resources_of(trial, cluster));
+    const bool measures = !trial.is_disturbed();
+    for (const std::string& key : keys_to_try(row, history.earlier, measures)) {
+        services.push_back({.name = row.operations.front().function + " " + key,
+                            .servers = {""},
+                            .usual_servers = {""},
+                            .attempt = [store, key, servers](const std::string&) {
+                                return store->attempt_key(key, servers);
                             }});
     }
     return services;

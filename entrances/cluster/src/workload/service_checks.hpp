@@ -17,7 +17,7 @@ namespace partita::detail {
                                                             std::size_t earlier_lines,
                                                             duration bound);
 
-/// One for each function. The trial and the cluster must outlive them.
+/// One for each function and for each shared key. The trial and the cluster must outlive them.
 [[nodiscard]] std::vector<service> services_of_workload(live_trial&, const cluster_layout&,
                                                         std::size_t earlier_lines);
 

@@ -39,7 +39,7 @@ workload key_value_row() {
             .consistency = "linearizable",
             .final_calls = get_each_key,
             .lost_update = overwritten_value,
-            .first_single_key = shared_keys};
+            .shared_keys = shared_keys};
 }
 
 }  // namespace partita::workloads

@@ -54,7 +54,8 @@ std::optional<std::string> lost_entry(const client_history& earlier, const clien
 }  // namespace
 
 workload log_row() {
-    const argument key{"key", argument_kind::key, one_integer(0, 1)};
+    constexpr int logs = 2;
+    const argument key{"key", argument_kind::key, one_integer(0, logs - 1)};
     const argument offset{"offset", argument_kind::offset,
                           one_of({"0", "0", "0", "1", "2", "3", "5", "8"})};
     return {.name = "log",
@@ -72,6 +73,7 @@ workload log_row() {
             .final_calls = read_each_log,
             .lost_update = lost_entry,
             .only_grows = true,
+            .shared_keys = logs,
             .partial_reads = read_from_each_entry};
 }
 

@@ -35,7 +35,7 @@ void program_lab::halt(const std::vector<node_id>& nodes, duration time) {
     }
 }
 
-undisturbed_facts program_lab::undisturbed() {
+undisturbed_facts program_lab::undisturbed(undisturbed_sort sort) {
     constexpr std::size_t entries_max = 256;
     // A search varies these from trial to trial, or they matter only after a fault.
     constexpr std::array<std::string_view, 8> ignored{"seed",
@@ -50,11 +50,13 @@ undisturbed_facts program_lab::undisturbed() {
     const application& app = *parts_.schedule.application;
     application_reference reference = parts_.schedule.source->application;
     for (const std::string_view each : ignored) reference.parameters.erase(std::string(each));
-    const std::string key = to_text(schedule{reference, {}, {}});
+    const std::string key =
+        to_text(schedule{reference, {}, {}}) + std::to_string(static_cast<int>(sort));
     if (!cache_.entries.contains(key)) {
-        side_task measurement;
-        if (const auto prepared = prepare(app, partita::undisturbed(app, reference.parameters)))
-            run_aside(*prepared, {}, measurement);
+        side_task measurement{.sort = sort};
+        schedule input = partita::undisturbed(app, reference.parameters);
+        if (sort == undisturbed_sort::empty) input.steps.clear();
+        if (const auto prepared = prepare(app, input)) run_aside(*prepared, {}, measurement);
         if (cache_.entries.size() == entries_max) cache_.entries.clear();
         cache_.entries[key] = std::move(measurement.facts);
     }

@@ -14,7 +14,7 @@ class program_lab final : public trial_lab {
     std::uint64_t effort() const override;
     bool is_near_event_bound() const override;
     void halt(const std::vector<node_id>&, duration) override;
-    undisturbed_facts undisturbed() override;
+    undisturbed_facts undisturbed(undisturbed_sort) override;
     bool progresses_after(const time_skip&) override;
 
    private:

@@ -99,9 +99,9 @@ struct workload {
     /// The words after its name that select this row, each time in alphabetical order. Empty in
     /// the rows of table().
     std::vector<std::string> contracts{};
-    /// The keys from this one on are written only once, so that no later update hides the loss of
-    /// an earlier one. 0: it needs no such keys, or has none at all.
-    std::uint64_t first_single_key = 0;
+    /// The calls of all clients use the keys below this number. Unless its data only grows, a
+    /// search also writes larger ones, each once, so that no later update hides a loss.
+    std::uint64_t shared_keys = 0;
     /// Returns reads of parts of what a successful final read has returned. May be null.
     std::vector<call> (*partial_reads)(const workload&, const client_operation& read) = nullptr;
 

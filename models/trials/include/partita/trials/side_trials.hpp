@@ -13,7 +13,13 @@
 /// of its own while the judged trial waits, and leaves no mark on that trial's trace.
 namespace partita::detail {
 
-/// What the system does with its usual workload and no fault.
+enum class undisturbed_sort : std::uint8_t {
+    usual,     ///< the usual workload
+    operated,  ///< that, and then each `admin` command a few times
+    empty,     ///< those commands alone
+};
+
+/// What the system does without a fault.
 struct undisturbed_facts {
     /// From the first step to the end of the final clients; see trial_lab::effort(). 0 if it has
     /// not come that far.
@@ -39,6 +45,7 @@ struct time_skip {
 /// The question and the answer of a side trial.
 struct side_task {
     std::optional<time_skip> skip{};  ///< nothing: it is the undisturbed trial
+    undisturbed_sort sort = undisturbed_sort::usual;
     undisturbed_facts facts{};
     bool has_progressed = false;  ///< after the skip began
 };
@@ -54,7 +61,7 @@ class trial_lab {
     virtual void halt(const std::vector<node_id>&, duration) = 0;
 
     /// Requires: this trial is not the one that measures them.
-    [[nodiscard]] virtual undisturbed_facts undisturbed() = 0;
+    [[nodiscard]] virtual undisturbed_facts undisturbed(undisturbed_sort) = 0;
     /// Runs this trial again with the skip, and returns side_task::has_progressed.
     [[nodiscard]] virtual bool progresses_after(const time_skip&) = 0;
 
