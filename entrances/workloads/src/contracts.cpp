@@ -115,4 +115,15 @@ void end_with_drain(client_history& history, std::int64_t first_process) {
     last->result = {history_values{}};
 }
 
+void drop_unsettled_reads(client_history& history, std::int64_t first_process) {
+    bool is_last = true;
+    for (auto it = history.rbegin(); it != history.rend(); ++it) {
+        if (it->function != "read" && it->outcome == response_kind::ok) return;
+        if (it->function != "read" || it->process < first_process || std::exchange(is_last, false))
+            continue;
+        it->outcome = response_kind::fail;
+        it->result = {};
+    }
+}
+
 }  // namespace partita::workloads

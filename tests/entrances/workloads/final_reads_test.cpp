@@ -154,4 +154,14 @@ TEST(overlapping_leases, an_old_acquire_of_unknown_outcome_excuses_nothing) {
     EXPECT_FALSE(workloads::overlapping_leases(history_of(calls), 10s, times));
 }
 
+TEST(eventual_counter, has_only_one_final_read) {
+    for (const std::string last : {"5", "0"}) {
+        client_history history =
+            history_of({{1, "add", "5"}, {2, "read", "null", "0"}, {1, "read", "null", last}});
+        workloads::drop_unsettled_reads(history, 0);
+        EXPECT_EQ(workloads::checker_named("pn-counter", "eventual").check(history, {})->verdict,
+                  last == "5" ? verdict::holds : verdict::violated);
+    }
+}
+
 }  // namespace partita::final_reads_test

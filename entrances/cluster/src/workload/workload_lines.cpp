@@ -304,6 +304,13 @@ auto adaptation_for(const cluster_workload& workload) -> decltype(cluster_check:
     const workloads::workload& row = workload.row();
     const bool is_unordered = row.model == "unordered-queue";
     const bool has_owner = row.operations.back().needs_owner;
+    if (row.model == "pn-counter" && workload.checker->consistency == "eventual") {
+        return [first = workload.process_offset](client_history& history,
+                                                 std::span<const time_point>) {
+            workloads::drop_unsettled_reads(history, first);
+            return std::optional<finding>{};
+        };
+    }
     if (!is_unordered && !has_owner && !workload.lease) return nullptr;
     return
         [=](client_history& history, std::span<const time_point> times) -> std::optional<finding> {

@@ -25,4 +25,8 @@ void add_expiries(client_history&, duration lease, bool has_owner,
 /// nothing, it becomes an empty `drain`.
 void end_with_drain(client_history&, std::int64_t first_process);
 
+/// The checker of a counter takes each client's read after the last update for a final one, but
+/// only the very last has waited for the replicas. Lets the others fail, from that process on.
+void drop_unsettled_reads(client_history&, std::int64_t first_process);
+
 }  // namespace partita::workloads
