@@ -60,9 +60,17 @@ TEST(examination, lets_all_servers_catch_up_and_start_together_for_a_cold_start)
 
 TEST(examination, uses_only_the_faults_that_are_left) {
     EXPECT_EQ(
-        examined(three_servers, with_full_stops(fault_plan::of(fault_kind::kill, 3)), kill_of_n2),
+        examined(three_servers, with_full_stops(fault_plan::of(fault_kind::kill, 1)), kill_of_n2),
         "");
     EXPECT_EQ(examined(three_servers, fault_plan::of(fault_kind::delay), ""), "");
+}
+
+TEST(examination, keeps_to_a_given_number_and_length) {
+    const fault_plan plan =
+        fault_plan::of(fault_kind::kill, 2).sized(fault_kind::kill, std::chrono::seconds(1));
+    EXPECT_EQ(examined(three_servers, with_full_stops(plan), kill_of_n2),
+              "fault kill n2; wait 1s; fault restart n2; operations all; examine; fault "
+              "resolve_all; reads; wait 10s; fault kill n2; wait 1s; fault resolve_all; ");
 }
 
 TEST(examination, restarts_no_store_that_need_not_be_durable) {

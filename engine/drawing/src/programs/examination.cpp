@@ -80,7 +80,7 @@ class examination_writer {
           nodes_(nodes_of(settings_of(app_, input.application).value())),
           servers_(nodes_),
           faults_(app_, plan_, input),
-          keeps_faults_(search.options.base.has_value()),
+          keeps_faults_(search.options.base || plan_.sizes != fault_plan{}.sizes),
           result_{input},
           random_(random) {
         std::erase_if(servers_, [this](node_id it) {
@@ -107,11 +107,8 @@ class examination_writer {
         if (servers_.empty() || plan_.tolerance == 0 ||
             (faults_.has_endless && (awaits_outage || !has_workload())))
             return std::nullopt;
-        const std::optional<fault_kind> restart =
-            offer_.is_durable
-                ? first_allowed({fault_kind::crash, fault_kind::kill, fault_kind::stop},
-                                servers_.size())
-                : std::nullopt;
+        const std::optional<fault_kind> restart = hardest_fault();
+        if (restart && faults_.left.most_of(*restart) < servers_.size()) may_stop_all_ = false;
         // An operator starts a cluster only from servers that have all its data.
         const bool is_sudden = restart && order == examination_order::disks_first &&
                                may_stop_all_ && !has_changes_ && !offer_.has_cold_start;
@@ -155,13 +152,25 @@ class examination_writer {
             {(offer_.servers.size() - 1) / 2, std::size_t{plan_.tolerance}, servers_.size() - 1});
     }
 
-    /// The examination decides how long its faults last, so a kind with given lengths does not do.
-    [[nodiscard]] std::optional<fault_kind> first_allowed(std::initializer_list<fault_kind> kinds,
-                                                          std::size_t count) const {
-        for (const fault_kind kind : kinds) {
-            if (faults_.left.most_of(kind) >= count &&
-                plan_.sizes.at(static_cast<std::size_t>(kind)).empty())
+    [[nodiscard]] const std::vector<duration>& given_lengths(fault_kind kind) const {
+        return plan_.sizes.at(static_cast<std::size_t>(kind));
+    }
+
+    /// Of those after which a server starts again.
+    [[nodiscard]] std::optional<fault_kind> hardest_fault() const {
+        for (const fault_kind kind : {fault_kind::crash, fault_kind::kill, fault_kind::stop}) {
+            if (offer_.is_durable && faults_.left.allows(kind) &&
+                given_lengths(kind) != std::vector{duration{0}})
                 return kind;
+        }
+        return std::nullopt;
+    }
+
+    /// An election takes as long as it takes, so a kind with given lengths does not do.
+    [[nodiscard]] std::optional<fault_kind> fault_for_failovers(std::size_t count) const {
+        for (const fault_kind kind :
+             {fault_kind::partition, fault_kind::pause, fault_kind::freeze}) {
+            if (faults_.left.most_of(kind) >= count && given_lengths(kind).empty()) return kind;
         }
         return std::nullopt;
     }
@@ -194,7 +203,12 @@ class examination_writer {
     void end_programs(fault_kind kind, std::span<const node_id> nodes) {
         constexpr duration stop_time = 11s;  // until SIGKILL
         for (const node_id each : nodes) add(node_step(kind, each));
-        if (kind == fault_kind::stop) add(wait_step{stop_time});
+        if (given_lengths(kind).empty()) {
+            if (kind == fault_kind::stop) add(wait_step{stop_time});
+        } else if (const duration length = plan_.size_of(kind);
+                   length > 0s && length != until_quiet) {
+            add(wait_step{length});
+        }
     }
 
     /// The victim and just enough others return first, and must agree on the data.
@@ -203,7 +217,8 @@ class examination_writer {
         // A partition would outlast the restart.
         if ((faults_.has_endless || result_.prolongs_fault) && minority() != 0) add(resolve_all());
         end_programs(kind, servers_);
-        if (minority() != 0 && !offer_.has_cold_start && !has_changes_) {
+        if (minority() != 0 && !offer_.has_cold_start && !has_changes_ &&
+            given_lengths(kind).empty()) {
             for (const node_id each : std::span(servers_).first(servers_.size() - minority()))
                 add(restart(each.name()));
             if (offer_.can_be_read) {
@@ -222,13 +237,15 @@ class examination_writer {
         if (may_stop_all_) return stop_all(kind);
         const std::size_t size =
             offer_.is_replicated() ? std::max<std::size_t>(minority(), 1) : plan_.tolerance;
-        std::span<const node_id> rest = servers_;
+        auto rest = std::span(servers_).first(
+            std::min<std::size_t>(servers_.size(), faults_.left.most_of(kind)));
         for (std::size_t turn = 0; turn < examined_turns_max && !rest.empty(); ++turn) {
             const auto group = rest.first(std::min(rest.size(), size));
             rest = rest.subspan(group.size());
             if (!offer_.ready_step) add(wait_step{copy_time});
             end_programs(kind, group);
-            if (minority() != 0 && offer_.can_be_read) add_command(reads_command);
+            if (minority() != 0 && offer_.can_be_read && given_lengths(kind).empty())
+                add_command(reads_command);
             add(resolve_all());
             await_recovery();
         }
@@ -244,8 +261,7 @@ class examination_writer {
     void pass_leadership() {
         constexpr duration update_time = 500ms;
         const std::size_t turns = std::min(servers_.size(), examined_turns_max) + 1;
-        const auto kind = first_allowed(
-            {fault_kind::partition, fault_kind::pause, fault_kind::freeze}, 2 * turns * minority());
+        const auto kind = fault_for_failovers(2 * turns * minority());
         if (minority() == 0 || !offer_.can_be_read || !kind) return;
         // Under `at most`, a server counts as faulty until it is ready again.
         const bool can_swap = plan_.allows_full_stop || plan_.tolerance >= 2 * minority();
@@ -280,7 +296,7 @@ class examination_writer {
     std::vector<node_id> nodes_;
     std::vector<node_id> servers_;  // that may have faults; the victim first
     earlier_faults faults_;
-    bool keeps_faults_;  // the user may have given them
+    bool keeps_faults_;  // the user may have given them or their lengths
     bool may_stop_all_ = false;
     bool has_changes_ = false;  // by an operator
     examined_schedule result_;
@@ -311,7 +327,7 @@ std::optional<examined_schedule> with_examination(const search_setting& search,
 examiner::examiner(const search_setting& search)
     : search_(search),
       random_(mix_bits(search.options.seed ^ name_hash("examinations"))),
-      is_given_due_(fault_count(search.undisturbed) != 0) {}
+      is_given_due_(fault_count(search.undisturbed) != 0 && search.options.examined_percent != 0) {}
 
 std::optional<drawn_trial> examiner::take_given() {
     if (!std::exchange(is_given_due_, false)) return std::nullopt;
@@ -354,6 +370,9 @@ void examiner::learn(const trial_report& report) {
 
 void examiner::report(explore_outcome& outcome) const {
     outcome.examined = examined_.trials;
+    if (examined_.trials == 0 && search_.app.runs_programs &&
+        search_.app.find_command(examine_command) != nullptr)
+        outcome.left_out.emplace_back("an examination, which restarts the servers at the end");
     const cluster_offer* const offer = search_.app.cluster_offer.get();
     if (offer == nullptr || !offer->is_replicated() || !offer->can_be_read) return;
     if (answerers_.empty())
