@@ -14,7 +14,7 @@ from subjects import NO_BUG, Bug
 
 HOLDS, VIOLATED, INCONCLUSIVE = 0, 1, 4
 # By the exit code of a counterexample without its bug.
-OUTCOMES = {HOLDS: "found", VIOLATED: "alarm", INCONCLUSIVE: "missed"}
+OUTCOMES = {HOLDS: "found", VIOLATED: "alarm", INCONCLUSIVE: "alarm"}
 # The benchmark ends a search itself, and a busy computer must not look like a hang.
 NO_LIMITS = ["--trials", str(10**15), "--watchdog", "1m"]
 
@@ -50,7 +50,7 @@ class Search:
 
 @dataclass(frozen=True)
 class Result:
-    # "found"; "missed"; "alarm", a failure that does not need the bug; or "error"
+    # "found"; "missed"; "alarm", a failure that does not hold without the bug; or "error"
     outcome: str
     cost: float = 0  # as a part of the budget
     trials: int = 0

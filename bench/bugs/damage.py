@@ -41,7 +41,7 @@ def count_damage(contestant: Contestant, bug: Bug, seed: int) -> Counter[tuple[b
         log = Path(folder) / "trials"
         contestant.call(bug, "explore", "--seed", str(seed), "--trials", str(TRIALS), "--jobs", "1",
                         "--keep-going", "--no-shrink", "--no-save", "--trial-log", str(log),
-                        "--set", "MARKS=on", *contestant.options, *bug.target)
+                        "--set", "MARKS=on", "--watchdog", "1m", *contestant.options, *bug.target)
         for trial in map(json.loads, log.read_text(encoding="utf-8").splitlines()):
             if replicas_differ(contestant, bug, json.dumps(trial["schedule"])):
                 names = [it.get("command", {}).get("name") for it in trial["schedule"]["steps"]]

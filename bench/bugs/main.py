@@ -71,8 +71,8 @@ def parse_arguments() -> argparse.Namespace:
 
 def chosen_bugs(arguments: argparse.Namespace) -> list[Bug]:
     """With the controls, whose names end in `/none`. A selection has no sealed bug."""
-    is_whole = arguments.witnesses or (arguments.form is FULL and not arguments.only)
     has_controls = arguments.form is FULL and not arguments.witnesses and not arguments.damage
+    is_whole = arguments.witnesses or (has_controls and not arguments.only)
     bugs = [bug for subject in read_subjects()
             for bug in subject.bugs + ([subject.control] if has_controls else [])
             if (is_whole or not bug.is_sealed) and re.search(arguments.only, bug.name)
@@ -172,7 +172,7 @@ def report(entries: list[Bug], results: dict[str, Results], arguments: argparse.
     finds_min = 0 if arguments.only else arguments.form.finds_min * (arguments.seeds or 1)
     if finds < finds_min:
         print(f"{finds} searches have found their bugs; expected {finds_min}", file=sys.stderr)
-    return 1 if problems_in(entries, own) or finds < finds_min else 0
+    return 1 if any(it["problems"] for it in objects.values()) or finds < finds_min else 0
 
 
 def main() -> int:

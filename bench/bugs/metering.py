@@ -16,6 +16,7 @@ import psutil  # type: ignore
 
 PR_SET_CHILD_SUBREAPER = 36
 SAMPLE_SECONDS = 0.5
+REAL_SECONDS_MAX = 1200  # after which the command must be stuck
 
 
 @dataclass(frozen=True)
@@ -67,6 +68,8 @@ def run_metered(command: list[str], folder: Path, is_over: Callable[[float], boo
                 if child.returncode is None and not was_stopped and is_over(seconds):
                     child.send_signal(signal.SIGINT)
                     was_stopped = True
+                if samples[-1][0] > REAL_SECONDS_MAX:
+                    child.kill()
         output.seek(0)
         errors.seek(0)
         return Metered(output.read(), errors.read(), samples, was_stopped)

@@ -62,11 +62,11 @@ def shares_of(bugs: list[Bug], results: Results) -> dict[str, dict[str, Share]]:
 
 
 def gained(bugs: list[Bug], results: Results, other: Results) -> list[str]:
-    """The open bugs that most seeds find, but do not with the other contestant."""
-    def is_found(searches: list[Result]) -> bool:
-        return 2 * sum(finds_in(searches)) > len(searches)
+    """The open bugs that most seeds find, and that most seeds of the other contestant miss."""
+    def lead(searches: list[Result]) -> int:
+        return 2 * sum(finds_in(searches)) - len(searches)
     return [bug.name for bug in bugs
-            if not bug.is_sealed and is_found(results[bug.name]) and not is_found(other[bug.name])]
+            if not bug.is_sealed and lead(results[bug.name]) > 0 > lead(other[bug.name])]
 
 
 def format_searches(results: list[Result]) -> str:
