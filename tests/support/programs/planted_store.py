@@ -71,7 +71,9 @@ FUNCTIONS = {
     "bank": {"transfer": transfer, "read": lambda _: state},
     "list-append": {"txn": transact}}[WORKLOAD]
 
-os.fsync(log)  # An earlier process may have been killed before its sync.
+if state:
+    save()  # An earlier process may have been killed before its sync, or that may have failed.
+os.fsync(log)
 for request in map(json.loads, sys.stdin):
     before = json.dumps(state)
     answer = json.dumps({"value": FUNCTIONS[request["f"]](request)})

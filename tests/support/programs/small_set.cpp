@@ -49,7 +49,14 @@ int main(int argc, char** argv) {
     const int log = open("log", O_RDWR | O_CREAT, file_mode);
     if (log < 0 || fsync(log) != 0 || (mode != "name-unsynced" && fsync(directory) != 0)) return 1;
     std::vector<int> values;
-    for (int each = 0; read(log, &each, sizeof each) == sizeof each;) values.push_back(each);
+    // A power loss can leave zeros at the end.
+    for (int each = 0; read(log, &each, sizeof each) == sizeof each && each != 0;)
+        values.push_back(each);
+    // After a failed sync, the last value is only in the page cache.
+    const auto size = static_cast<ssize_t>(values.size() * sizeof(int));
+    if (size != 0 &&
+        (pwrite(log, values.data(), values.size() * sizeof(int), 0) != size || fdatasync(log) != 0))
+        return 1;
 
     const std::string mark = "\"value\":";
     for (std::string request; std::getline(std::cin, request); std::cout << std::endl) {
