@@ -30,8 +30,9 @@ class Deployments(ImageCase):
                                f"image b: {self.image()}", f"node b: sh -c '{IDLE}'",
                                f"admin probe: --local sh -c '{probe}'")
         lines = self.lines(cluster, "admin probe server=b", "replace a", "admin probe server=b")
-        self.assertEqual([it for it in lines if "Terminated" not in it],
-                         ["a 1 image1", "b hello", "b hello", "a 1 image1", "b silent", "b hello"])
+        # The recovery runs the command once more.
+        self.assertEqual([it for it in lines if "Terminated" not in it], [
+            "a 1 image1", "b hello", "b hello", "a 1 image1", *["b silent", "b hello"] * 2])
 
     def test_a_compose_file_has_the_same_words(self):
         project = write("project.json", json.dumps({

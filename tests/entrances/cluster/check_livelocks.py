@@ -34,9 +34,10 @@ class Livelocks(ClusterCase):
         self.poll("run", *PAUSE, ticks="40", code=0)
 
     def test_a_cut_before_the_time_that_the_user_allows_is_inconclusive(self):
-        loop = "t = time.time(); time.sleep(1)\nwhile time.time() > t + 2: time.sleep(1e-4)"
+        write("loop.py", "import time", "start = time.time()", "time.sleep(1)",
+              "while time.time() > start + 2: time.sleep(1e-4)")
         report = json.loads(self.partita("run", *PAUSE, "--set=recovers=10m", "--json", "--",
-                                         "python3", "-Sc", "import time; " + loop, code=4))
+                                         "python3", "-S", "loop.py", code=4))
         self.assertEqual(report["violation"]["kind"], "livelock")
 
     def test_a_search_finds_it(self):

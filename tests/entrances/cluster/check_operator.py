@@ -351,7 +351,9 @@ class ReplicatedSearch(OperatorCase):
             with self.subTest(line):
                 trials = self.drawn(self.slow_replicas(line), trials=5)
                 gaps = [it for _, names in trials for it in " ".join(names).split("kill")[1:-1]]
-                self.assertEqual({"ready" in it for it in gaps}, {waits})
+                # The step `reads` of an examination waits too.
+                self.assertEqual({"ready" in it or (waits and "reads" in it) for it in gaps},
+                                 {waits})
 
     def test_the_commands_of_a_cold_start_follow_only_a_full_stop(self):
         file = self.replicas(f"cold-start b: {REPLICA_COMMAND} cold",

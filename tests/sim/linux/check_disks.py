@@ -154,8 +154,8 @@ else:
     def explore(self, server, *options, code):
         pathlib.Path("server.sh").write_text(server + "\nsleep 9999")
         pathlib.Path("a.cluster").write_text("app processes\nnode db: sh server.sh\n")
-        return self.partita("explore", "a.cluster", "--seed=1", "--trials=100", "--no-save",
-                            "--first-start", *options, code=code)
+        return self.partita("explore", "a.cluster", "--seed=1", f"--trials={600 if code else 100}",
+                            "--no-save", "--first-start", *options, code=code)
 
     def test_a_search_damages_files_only_on_request(self):
         server = ("test ! -e a || grep -qx value a || exit 1\nsleep 1\n"
