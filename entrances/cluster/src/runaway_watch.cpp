@@ -134,7 +134,7 @@ void runaway_watch::look() {
     // Where the user has allowed the time, a cut only spares the rest of the events.
     if (is_patient_ && !part.is_near_event_bound && part.effort < 2 * affordable_effort) return;
     if (mark_->awaits_timer || part.effort < stagnant_effort_min || part.time >= bound_) return;
-    const undisturbed_facts usual = lab_.undisturbed(undisturbed_sort::usual);
+    const undisturbed_facts usual = lab_.undisturbed({});
     if (!is_running_away(part, usual, bound_)) return;
     const duration time_left = bound_ - part.time;
     const duration margin =

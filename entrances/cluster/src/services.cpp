@@ -54,6 +54,16 @@ class service_check {
         return !first_missing(required);
     }
 
+    /// Goes on after a round that has failed.
+    [[nodiscard]] bool works_by(time_point limit, const std::set<std::string>& required,
+                                live_trial& trial) {
+        for (std::uint64_t round = 0; trial.control()->now() < limit; ++round) {
+            wait_in_pieces(trial, std::min(pause_after(round), limit - trial.control()->now()));
+            if (works_in_next_round(required)) return true;
+        }
+        return false;
+    }
+
     /// Requires: the last round has failed.
     [[nodiscard]] recovery_failure failure(const std::set<std::string>& required,
                                            duration bound) const {
@@ -121,27 +131,46 @@ void measure_services(live_trial& trial, const std::vector<service>& services,
 }
 
 std::vector<service> services_of(live_trial& trial, const cluster_layout& cluster,
-                                 std::size_t earlier_lines, bool with_admin) {
+                                 std::size_t earlier_lines) {
     std::vector<service> services;
     if (cluster.workload) services = services_of_workload(trial, cluster, earlier_lines);
-    if (cluster.operations && with_admin)
+    if (cluster.operations)
         std::ranges::move(admin_services(trial, cluster), std::back_inserter(services));
     return services;
 }
 
-/// Its entry in undisturbed_facts::services, if it has one.
-std::optional<std::set<std::string>> expectation_of(const service& subject, live_trial& trial,
-                                                    trial_lab& lab) {
-    const auto is_admin = [](const operation& it) { return it.command.name == admin_command; };
-    const undisturbed_facts facts =
-        lab.undisturbed(std::ranges::any_of(trial.history(), is_admin) ? undisturbed_sort::operated
-                                                                       : undisturbed_sort::usual);
+/// A service's entry in undisturbed_facts::services, if it has one.
+using expectation = std::optional<std::set<std::string>>;
+
+expectation expectation_of(const service& subject, trial_lab& lab, const undisturbed_plan& plan) {
+    const undisturbed_facts facts = lab.undisturbed(plan);
     if (!facts.services.contains(subject.name)) return std::nullopt;
-    // A command may need data, which the faults can have kept from the store.
-    if (subject.changes_roles &&
-        !lab.undisturbed(undisturbed_sort::empty).services.contains(subject.name))
-        return std::nullopt;
     return facts.services.at(subject.name);
+}
+
+/// The `admin` commands of the schedule.
+std::set<std::string> used_commands(const std::vector<service>& services) {
+    std::set<std::string> names;
+    for (const service& each : services) {
+        if (each.changes_roles && !each.usual_servers.empty()) names.insert(each.name);
+    }
+    return names;
+}
+
+/// A command may need data, which the faults can have kept from the store, or refuse much of it.
+bool depends_on_data(const service& subject, trial_lab& lab, const std::set<std::string>& admin) {
+    std::vector<step> calls = lab.steps();
+    std::erase_if(calls, [](const step& it) {
+        const auto* const request = std::get_if<command>(&it);
+        return request == nullptr || request->name != workloads::call_command;
+    });
+    return !expectation_of(subject, lab, {std::vector<step>{}, admin}) ||
+           !expectation_of(subject, lab, {calls, admin});
+}
+
+void excuse_unproven(supervised_resources& shared, const std::string& what) {
+    if (!shared.excuses.grant(excuse::unproven_call, what))
+        throw bound_reached{"a call failed that was not shown to work without faults"};
 }
 
 /// Lost data is the worse failure, but the property `recovers` is checked first.
@@ -168,11 +197,11 @@ void measure_if_undisturbed(live_trial& trial, const cluster_layout& cluster,
     const trial_lab& lab = *resources_of(trial, cluster).lab;
     if (lab.task == nullptr || lab.task->skip) return;
     lab.task->facts = {lab.effort() - lab.setup_effort, trial.control()->now() - lab.setup_time};
-    const undisturbed_sort sort = lab.task->sort;
-    std::vector<service> services =
-        services_of(trial, cluster, earlier_lines, sort != undisturbed_sort::usual);
-    if (sort == undisturbed_sort::empty)
-        std::erase_if(services, std::not_fn(&service::changes_roles));
+    const undisturbed_plan& plan = lab.task->plan;
+    std::vector<service> services = services_of(trial, cluster, earlier_lines);
+    std::erase_if(services, [&plan](const service& it) {
+        return it.changes_roles ? !plan.admin.contains(it.name) : plan.steps.has_value();
+    });
     measure_services(trial, services, lab.task->facts);
 }
 
@@ -186,24 +215,27 @@ std::optional<recovery_failure> check_service(live_trial& trial, const cluster_l
         return failure;
     const bool with_admin = shared.has_fault_step || trial.control()->deviations_met() != 0 ||
                             shared.last_operation != time_point{};
-    for (const service& each : services_of(trial, cluster, earlier_lines, with_admin)) {
+    const std::vector<service> services = services_of(trial, cluster, earlier_lines);
+    const std::set<std::string> admin = used_commands(services);
+    trial_lab& lab = *shared.lab;
+    for (const service& each : services) {
         const time_point limit = later(trial.control()->now(), bound);
         service_check check(each, shared);
-        if (check.works_as_usual()) continue;
-        const std::optional<std::set<std::string>> expected =
-            expectation_of(each, trial, *shared.lab);
-        if (!expected && (check.works_in_next_round({}) ||
-                          shared.excuses.grant(excuse::unproven_call, "`" + each.name + "`")))
-            continue;
-        if (!expected)
-            throw bound_reached{"a call failed that was not shown to work without faults"};
-        const std::set<std::string>& required = *expected;
-        for (std::uint64_t round = 0; !check.works_in_next_round(required); ++round) {
-            if (round == 0 && has_wrong_history(trial, cluster)) return std::nullopt;
-            const duration time_left = limit - trial.control()->now();
-            if (time_left <= duration{0}) return check.failure(required, bound);
-            wait_in_pieces(trial, std::min(pause_after(round), time_left));
+        if ((each.changes_roles && !with_admin) || check.works_as_usual()) continue;
+        const expectation expected = expectation_of(each, lab, {.admin = admin});
+        const std::set<std::string> required = expected.value_or(std::set<std::string>{});
+        if (!check.works_in_next_round(required)) {
+            if (!expected || (each.changes_roles && depends_on_data(each, lab, admin))) {
+                excuse_unproven(shared, "`" + each.name + "`");
+                continue;
+            }
+            if (has_wrong_history(trial, cluster)) return std::nullopt;
+            if (!check.works_by(limit, required, trial)) return check.failure(required, bound);
         }
+        // The schedule's `admin` commands can switch a server off, but need not have done so.
+        const expectation usual = each.changes_roles ? std::nullopt : expectation_of(each, lab, {});
+        if (usual && !check.works_in_next_round(*usual))
+            excuse_unproven(shared, "`" + each.name + "` on some servers");
     }
     return std::nullopt;
 }

@@ -27,7 +27,7 @@ outcome run_unreviewed(const prepared_schedule& schedule, std::span<const decisi
     std::map<std::string, std::string> amendments;
     for (int count = 0;; ++count) {
         if (query.task != nullptr)
-            *query.task = {.skip = query.task->skip, .sort = query.task->sort};
+            *query.task = {.skip = query.task->skip, .plan = query.task->plan};
         trial_attempt attempt =
             attempt_trial(amended ? *amended : schedule, decisions, query, config, space);
         if (!attempt.has_cache_failed) {

@@ -191,8 +191,15 @@ class Services(SetCase):
         self.partita("run", "a.schedule", "--set=no-excuse=unproven-call", code=4)
 
     def test_an_unused_admin_line_changes_nothing(self):
-        file = self.replicas("no-write", "admin crash: sh -c 'kill -SEGV $$'")
-        self.assertEqual(self.kind(file, *ADD, *RESTART), "server does not serve")
+        file = self.replicas("no-write", "admin crash: sh -c 'kill -SEGV $$'", self.ADMIN)
+        self.assertEqual(self.kind(file, *ADD, "admin compact", *RESTART), "server does not serve")
+
+    def test_an_admin_command_may_refuse_much_data(self):
+        file = self.cluster("workload: set", "op add: sh -c 'echo ${value} >> all'",
+                            "op read: sh -c 'cat all; true'",
+                            "admin verify: sh -c '! grep -qx 999 all'")
+        report = self.steps(file, "admin verify", "op add 999", "wait 1s", "fault kill store")
+        self.assertIn("unproven-call", [it["name"] for it in report["excuses"]])
 
     def test_each_key_must_take_updates_again(self):
         file = self.cluster("workload: kv", "op get: sh -c 'cat ${key}; true'",

@@ -27,6 +27,8 @@ bool program_lab::is_near_event_bound() const {
     return parts_.world.events_handled() >= events_max_of(parts_.schedule) / 20 * 19;
 }
 
+const std::vector<step>& program_lab::steps() const { return parts_.schedule.source->steps; }
+
 void program_lab::halt(const std::vector<node_id>& nodes, duration time) {
     node_control_port& control = parts_.world.control();
     for (const node_id each : nodes) {
@@ -35,7 +37,7 @@ void program_lab::halt(const std::vector<node_id>& nodes, duration time) {
     }
 }
 
-undisturbed_facts program_lab::undisturbed(undisturbed_sort sort) {
+undisturbed_facts program_lab::undisturbed(const undisturbed_plan& plan) {
     constexpr std::size_t entries_max = 256;
     // A search varies these from trial to trial, or they matter only after a fault.
     constexpr std::array<std::string_view, 8> ignored{"seed",
@@ -50,12 +52,14 @@ undisturbed_facts program_lab::undisturbed(undisturbed_sort sort) {
     const application& app = *parts_.schedule.application;
     application_reference reference = parts_.schedule.source->application;
     for (const std::string_view each : ignored) reference.parameters.erase(std::string(each));
-    const std::string key =
-        to_text(schedule{reference, {}, {}}) + std::to_string(static_cast<int>(sort));
+    schedule input{.application = reference,
+                   .steps = plan.steps.value_or(std::vector<step>{}),
+                   .deviations = {}};
+    std::string key = to_text(input) + (plan.steps ? "own" : "usual");
+    for (const std::string& each : plan.admin) key += "\n" + each;
     if (!cache_.entries.contains(key)) {
-        side_task measurement{.sort = sort};
-        schedule input = partita::undisturbed(app, reference.parameters);
-        if (sort == undisturbed_sort::empty) input.steps.clear();
+        if (!plan.steps) input = partita::undisturbed(app, reference.parameters);
+        side_task measurement{.plan = plan};
         if (const auto prepared = prepare(app, input)) run_aside(*prepared, {}, measurement);
         if (cache_.entries.size() == entries_max) cache_.entries.clear();
         cache_.entries[key] = std::move(measurement.facts);

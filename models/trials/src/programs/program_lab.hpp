@@ -13,8 +13,9 @@ class program_lab final : public trial_lab {
 
     std::uint64_t effort() const override;
     bool is_near_event_bound() const override;
+    const std::vector<step>& steps() const override;
     void halt(const std::vector<node_id>&, duration) override;
-    undisturbed_facts undisturbed(undisturbed_sort) override;
+    undisturbed_facts undisturbed(const undisturbed_plan&) override;
     bool progresses_after(const time_skip&) override;
 
    private:

@@ -8,15 +8,16 @@
 #include <vector>
 
 #include <partita/runtime/ids.hpp>
+#include <partita/schedules/schedule.hpp>
 
 /// Some verdicts about programs need a comparison. A *side trial* supplies it: it runs in a world
 /// of its own while the judged trial waits, and leaves no mark on that trial's trace.
 namespace partita::detail {
 
-enum class undisturbed_sort : std::uint8_t {
-    usual,     ///< the usual workload
-    operated,  ///< that, and then each `admin` command a few times
-    empty,     ///< those commands alone
+struct undisturbed_plan {
+    /// Nothing: those of the usual workload. After others, only `admin` commands are measured.
+    std::optional<std::vector<step>> steps{};
+    std::set<std::string> admin{};  ///< each of these services then runs a few times
 };
 
 /// What the system does without a fault.
@@ -30,7 +31,7 @@ struct undisturbed_facts {
     std::map<std::string, std::set<std::string>> services{};
 };
 
-/// By the parameters that they depend on. It changes only what a trial costs.
+/// By the plan and the parameters that they depend on. It changes only what a trial costs.
 struct undisturbed_cache {
     std::map<std::string, undisturbed_facts> entries{};
 };
@@ -45,7 +46,7 @@ struct time_skip {
 /// The question and the answer of a side trial.
 struct side_task {
     std::optional<time_skip> skip{};  ///< nothing: it is the undisturbed trial
-    undisturbed_sort sort = undisturbed_sort::usual;
+    undisturbed_plan plan{};
     undisturbed_facts facts{};
     bool has_progressed = false;  ///< after the skip began
 };
@@ -57,11 +58,12 @@ class trial_lab {
     [[nodiscard]] virtual std::uint64_t effort() const = 0;
     /// Whether the trial has used most of trial_bounds::events_max.
     [[nodiscard]] virtual bool is_near_event_bound() const = 0;
+    [[nodiscard]] virtual const std::vector<step>& steps() const = 0;
     /// Halts these machines for that time, while their clocks go on.
     virtual void halt(const std::vector<node_id>&, duration) = 0;
 
     /// Requires: this trial is not the one that measures them.
-    [[nodiscard]] virtual undisturbed_facts undisturbed(undisturbed_sort) = 0;
+    [[nodiscard]] virtual undisturbed_facts undisturbed(const undisturbed_plan&) = 0;
     /// Runs this trial again with the skip, and returns side_task::has_progressed.
     [[nodiscard]] virtual bool progresses_after(const time_skip&) = 0;
 
