@@ -39,7 +39,9 @@ class server_reader {
 
     /// The servers need not answer, so only the consistency level judges these reads.
     [[nodiscard]] bool read_during_fault() {
-        (void)read_for(failover_time_max);
+        // A system that needs all its servers would cost the whole time in each turn.
+        const bool is_answered = read_for(shared_.unanswered_reads < 2 ? failover_time_max : 0s);
+        shared_.unanswered_reads = is_answered ? 0 : shared_.unanswered_reads + 1;
         return !prober_.is_decided();
     }
 

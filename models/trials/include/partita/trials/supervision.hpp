@@ -108,6 +108,7 @@ struct supervised_resources : trial_resources {
     std::uint64_t successes = 0;             ///< of all such calls
     std::function<bool()> has_open_calls{};  ///< of that workload, or waiting ones
     node_id last_answerer{};                 ///< from which its clients have last had data
+    std::size_t unanswered_reads = 0;        ///< the last steps `reads` during faults, in a row
     /// The work of the trial before the step `examine`, once that has been taken.
     std::optional<std::uint64_t> work_before_examination{};
     std::set<node_id> examined{};  ///< the servers that have answered a step `reads` themselves
