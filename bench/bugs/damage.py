@@ -13,7 +13,7 @@ from contest import Contestant
 from subjects import Bug
 
 MARK = re.compile(r"\bmark (\d+) (\w+)")
-TRIALS = 100  # of one search
+TRIALS = 60  # of one search
 
 
 def has_marks(bug: Bug) -> bool:
@@ -39,9 +39,11 @@ def count_damage(contestant: Contestant, bug: Bug, seed: int) -> Counter[tuple[b
         return counts
     with tempfile.TemporaryDirectory() as folder:
         log = Path(folder) / "trials"
+        share = [] if "--examine" in contestant.options else ["--examine", "100"]
         contestant.call(bug, "explore", "--seed", str(seed), "--trials", str(TRIALS), "--jobs", "1",
                         "--keep-going", "--no-shrink", "--no-save", "--trial-log", str(log),
-                        "--set", "MARKS=on", "--watchdog", "1m", *contestant.options, *bug.target)
+                        "--set", "MARKS=on", "--watchdog", "1m", *share, *contestant.options,
+                        *bug.target)
         for trial in map(json.loads, log.read_text(encoding="utf-8").splitlines()):
             if replicas_differ(contestant, bug, json.dumps(trial["schedule"])):
                 names = [it.get("command", {}).get("name") for it in trial["schedule"]["steps"]]
