@@ -27,9 +27,11 @@ def output_of(*command: str | Path, folder: Path | None = None, **variables: str
 
 def download(subject: Subject, folder: Path, unpacked: Path) -> None:
     """From this computer's mirror, with lists of its own: that needs no root and no `deb-src`."""
-    mirrors = output_of("apt-get", "indextargets", "--format", "$(REPO_URI)", "Label: Debian")
+    query = "apt-get", "indextargets", "--format", "$(REPO_URI)"
+    # Many images have no package lists, and so no labels.
+    mirrors = output_of(*query, "Label: Debian") or output_of(*query, "--no-release-info")
     if not mirrors:
-        raise BadInput("apt knows no mirror of Debian; run apt-get update")
+        raise BadInput("apt knows no mirror of Debian")
     (folder / "lists" / "partial").mkdir(parents=True)
     sort = "deb" if subject.is_interpreted else "deb-src"
     (folder / "sources.list").write_text(f"{sort} {mirrors.split()[0]} {SUITE} main\n")

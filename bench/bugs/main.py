@@ -31,13 +31,23 @@ class Form:
     seeds: int
     only: str = ""
     counts_work: bool = False
-    finds_min: int = 0
+    finds_min: int = 0  # for each seed, on average
 
 
 FULL = Form(BUDGETS, seeds=3)
-TUNE = Form({"mutants": 15, "actors": 5, "races": 5}, seeds=2)
-QUICK = Form({"mutants": 4_000_000, "actors": 1_000_000, "races": 1_000_000}, seeds=1,
-             counts_work=True)
+TUNE = Form({"mutants": 12, "actors": 5, "races": 5}, seeds=2)
+# A search finds each of these with some seeds, so their number shows a loss. A seed finds about 12.
+QUICK_BUGS = [
+    "etcd-raft/(read-by-lease|heartbeat-commits-unmatched|half-is-a-quorum|snapshot-not-synced)",
+    "leveldb/(recovery-flush-error-ignored|deletion-marker-dropped-early)",
+    "pysyncobj/discarded-succeeds",
+    "multi-paxos/(promise-ends-at-gap|proposals-survive-ballot)",
+    "viewstamped/(transfer-keeps-normal-view|recovery-without-normal-view)",
+    "zab/follower-epoch-in-memory",
+    "threads/(stack-tag|queue-batch|barrier-join|table-resize)",
+    "goroutines/router-relock"]
+QUICK = Form({"mutants": 10_000_000, "actors": 12_000_000, "races": 5_000_000}, seeds=2,
+             only="|".join(QUICK_BUGS), counts_work=True, finds_min=10)
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -169,7 +179,7 @@ def report(entries: list[Bug], results: dict[str, Results], arguments: argparse.
     if arguments.json:
         print(json.dumps(objects, default=asdict))
     finds = sum(it.outcome == "found" for bug in bugs for it in own[bug.name])
-    finds_min = 0 if arguments.only else arguments.form.finds_min * (arguments.seeds or 1)
+    finds_min = 0 if arguments.only else arguments.form.finds_min * len(seeds_of(arguments))
     if finds < finds_min:
         print(f"{finds} searches have found their bugs; expected {finds_min}", file=sys.stderr)
     return 1 if any(it["problems"] for it in objects.values()) or finds < finds_min else 0
@@ -180,7 +190,8 @@ def main() -> int:
     bugs = chosen_bugs(arguments)
     subjects = {bug.subject.name: bug.subject for bug in bugs}.values()
     if arguments.packages:
-        print("\n".join(sorted({"make", *(name for each in subjects for name in each.packages)})))
+        names = {"make", "xz-utils", *(name for each in subjects for name in each.packages)}
+        print("\n".join(sorted(names)))
         return 0
     contestants = contestants_of(arguments)
     pool = ProcessPoolExecutor(arguments.jobs)

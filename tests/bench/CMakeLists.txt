@@ -1,11 +1,11 @@
 set(results ${CMAKE_CURRENT_BINARY_DIR}/results)
 
-# Fails if random searches find fewer of the known bugs of actors.
+# Fails if the search has become clearly worse. Its first run also builds the subjects.
 add_test(NAME bugs.most_quick_searches_find_their_bug
          COMMAND Python3::Interpreter -B ${PROJECT_SOURCE_DIR}/bench/bugs/main.py --quick
                  --jobs 1 --program $<TARGET_FILE:partita_program>
                  --results ${results}/bugs)
-set_tests_properties(bugs.most_quick_searches_find_their_bug PROPERTIES LABELS bugs TIMEOUT 600)
+set_tests_properties(bugs.most_quick_searches_find_their_bug PROPERTIES LABELS bugs TIMEOUT 1200)
 # Fails if a short search blames a correct program.
 add_test(NAME alarms.quick_searches_raise_only_known_alarms
          COMMAND Python3::Interpreter -B ${PROJECT_SOURCE_DIR}/bench/alarms/main.py --quick
