@@ -30,7 +30,7 @@ struct drawn_trial {
     bool is_spare = false;   ///< see spare_trials
     std::uint64_t drawn_after = 0;   ///< this many reports; the search sets it
     std::ptrdiff_t added_steps = 0;  ///< at its end, by an examination
-    bool is_altered = false;         ///< its examination has changed one of its faults
+    bool is_altered = false;         ///< its examination has changed a fault or a call
     bool is_given = false;  ///< the given schedule with an examination, which no table has drawn
 };
 

@@ -322,6 +322,23 @@ std::vector<timed_command> draw_bursts(const repertoire& offer, const std::vecto
     return calls;
 }
 
+std::vector<step> without_overwrites(const workload& row, std::vector<step> steps) {
+    if (row.only_grows || row.shared_keys == 0) return steps;
+    std::map<std::uint64_t, std::uint64_t> new_keys;
+    std::uint64_t next_key = row.shared_keys;
+    for (step& each : steps) {
+        auto* const line = std::get_if<command>(&each);
+        if (line == nullptr || line->name != call_command) continue;
+        call request = parse_call(row, line->arguments).value();
+        const auto key = key_of(request);
+        if (!key || request.operation->is_removal) continue;
+        if (is_update(request)) new_keys[*key] = next_key++;
+        if (new_keys.contains(*key)) request.arguments.front() = std::to_string(new_keys.at(*key));
+        *line = command_of(request);
+    }
+    return steps;
+}
+
 std::vector<step> draw_lasting_updates(const repertoire& offer, const std::vector<step>& earlier,
                                        const std::vector<std::string>& servers,
                                        random_source& random) {

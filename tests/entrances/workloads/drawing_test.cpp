@@ -29,6 +29,18 @@ TEST(drawn_workload, writes_some_keys_only_once) {
     }
 }
 
+TEST(drawn_workload, can_do_without_overwrites) {
+    const auto op = [](std::vector<std::string> words) -> step {
+        return command{.node = {}, .name = call_command, .arguments = std::move(words)};
+    };
+    EXPECT_EQ(
+        without_overwrites(*find_workload("kv"),
+                           {op({"put", "1", "1"}), op({"put", "8", "2"}), op({"put", "1", "3"}),
+                            op({"delete", "1"}), op({"get", "1"}), op({"get", "2"})}),
+        (std::vector{op({"put", "8", "1"}), op({"put", "9", "2"}), op({"put", "10", "3"}),
+                     op({"delete", "1"}), op({"get", "10"}), op({"get", "2"})}));
+}
+
 TEST(drawn_workload, reads_a_bounded_number_of_elements_for_each_call) {
     for (std::uint64_t seed = 0; seed < 5; ++seed) {
         const std::vector<call> calls = calls_of("set", seed, 200);

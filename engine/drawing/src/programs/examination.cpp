@@ -303,6 +303,15 @@ class examination_writer {
     random_source& random_;
 };
 
+/// A later write would repair a replica that differs. A deviation may be aimed at a key's request.
+schedule with_evidence(const search_setting& search, schedule input) {
+    const cluster_offer* const offer = search.app.cluster_offer.get();
+    if (offer != nullptr && offer->is_replicated() && offer->without_overwrites &&
+        !search.options.base && input.deviations.empty() && fault_count(input) != 0)
+        input.steps = offer->without_overwrites(std::move(input.steps));
+    return input;
+}
+
 }  // namespace
 
 std::optional<examined_schedule> with_examination(const search_setting& search,
@@ -338,8 +347,7 @@ std::optional<drawn_trial> examiner::take_given() {
 }
 
 void examiner::consider(drawn_trial& trial) {
-    // A restart also cures a server that is stuck, so some trials must end without one. Both shares
-    // come from the benchmark of bugs.
+    // A restart also cures a server that is stuck, so some trials must end without one.
     constexpr std::uint64_t trials_percent_max = 50;
     constexpr std::uint64_t work_percent_max = 50;  // of all other work
     constexpr std::uint64_t whole = 100;
@@ -351,10 +359,11 @@ void examiner::consider(drawn_trial& trial) {
     if (!random_.chance(search_.options.examined_percent.value_or(percent), whole)) return;
     const examination_order order =
         random_.chance(1, 2) ? examination_order::disks_first : examination_order::memory_first;
-    if (auto examined = with_examination(search_, trial.schedule, order, random_)) {
+    const schedule input = with_evidence(search_, trial.schedule);
+    if (auto examined = with_examination(search_, input, order, random_)) {
+        trial.is_altered = examined->prolongs_fault || input.steps != trial.schedule.steps;
         trial.added_steps = std::ssize(examined->schedule.steps) - std::ssize(trial.schedule.steps);
         trial.schedule = std::move(examined->schedule);
-        trial.is_altered = examined->prolongs_fault;
     }
 }
 

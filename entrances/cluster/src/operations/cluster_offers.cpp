@@ -159,6 +159,9 @@ void offer_examination(cluster_offer& offer, const cluster_workload& workload) {
     offer.is_durable = workload.is_durable;
     offer.can_be_read = std::ranges::none_of(row.final_calls(row, {}), workloads::is_update);
     offer.allows_stale_reads = workloads::allows_stale_reads(*workload.checker);
+    offer.without_overwrites = [&row](std::vector<step> steps) {
+        return workloads::without_overwrites(row, std::move(steps));
+    };
     offer.draw_updates = [workload](const std::vector<step>& earlier,
                                     const std::vector<node_id>& nodes, random_source& random) {
         word_list names;

@@ -38,6 +38,10 @@ struct repertoire {
                                                      const std::vector<work_burst>&,
                                                      random_source&);
 
+/// Gives each write a key of its own, which the reads after it follow. Requires: the calls
+/// are valid.
+[[nodiscard]] std::vector<step> without_overwrites(const workload&, std::vector<step>);
+
 /// One update for each of these servers, which replaces nothing. None if the workload has no such
 /// updates. Requires: the calls in `earlier` are valid.
 [[nodiscard]] std::vector<step> draw_lasting_updates(const repertoire&,

@@ -61,6 +61,8 @@ struct cluster_offer {
     std::function<std::vector<step>(const std::vector<step>& earlier, const std::vector<node_id>&,
                                     random_source&)>
         draw_updates{};
+    /// Such steps, in which no update replaces data if the workload allows that. Null likewise.
+    std::function<std::vector<step>(std::vector<step>)> without_overwrites{};
 
     [[nodiscard]] bool is_replicated() const { return draw_calls && servers.size() > 1; }
     [[nodiscard]] bool expects_full_stops() const { return is_replicated() || has_cold_start; }
