@@ -12,7 +12,7 @@ from pathlib import Path
 from contest import Contestant
 from subjects import Bug
 
-MARK = re.compile(r"\bmark (\d+) (\w+)")
+MARK = re.compile(r"^(\S+) prints .*?\bmark (\d+) (\w+)", re.MULTILINE)
 TRIALS = 60  # of one search
 
 
@@ -21,21 +21,26 @@ def has_marks(bug: Bug) -> bool:
     return file.exists() and "param MARKS=" in file.read_text(encoding="utf-8")
 
 
-def shows_difference(output: str) -> bool:
-    marks = set(MARK.findall(output))
-    return len(marks) > len(dict(marks))
+def difference_in(output: str) -> str:
+    """Empty without one. It is `repaired` if all replicas agree again before an examination."""
+    digests = Counter(index for index, _ in {it[1:] for it in MARK.findall(output)})
+    before, _, after = output.partition("\nexamine : ")
+    last = {server: index for server, index, _ in MARK.findall(before)}
+    if any(digests[each] > 1 for each in [*last.values(), *(it[1] for it in MARK.findall(after))]):
+        return "lasting"
+    return "repaired" if max(digests.values(), default=0) > 1 else ""
 
 
-def replicas_differ(contestant: Contestant, bug: Bug, schedule: str) -> bool:
-    return shows_difference(
+def difference_of(contestant: Contestant, bug: Bug, schedule: str) -> str:
+    return difference_in(
         contestant.run(bug, schedule, "--set", "MARKS=on", "--set", "logs=on").stdout)
 
 
-def count_damage(contestant: Contestant, bug: Bug, seed: int) -> Counter[tuple[bool, bool]]:
-    """By whether the trial was examined, and whether it was violated. The witness shows whether
-    the mutant does such damage at all."""
-    counts: Counter[tuple[bool, bool]] = Counter()
-    if not replicas_differ(contestant, bug, bug.witness.read_text(encoding="utf-8")):
+def count_damage(contestant: Contestant, bug: Bug, seed: int) -> Counter[tuple[str, bool]]:
+    """By the sort of trial, and whether it was violated. The witness shows whether the mutant does
+    such damage at all."""
+    counts: Counter[tuple[str, bool]] = Counter()
+    if not difference_of(contestant, bug, bug.witness.read_text(encoding="utf-8")):
         return counts
     with tempfile.TemporaryDirectory() as folder:
         log = Path(folder) / "trials"
@@ -45,13 +50,14 @@ def count_damage(contestant: Contestant, bug: Bug, seed: int) -> Counter[tuple[b
                         "--set", "MARKS=on", "--watchdog", "1m", *share, *contestant.options,
                         *bug.target)
         for trial in map(json.loads, log.read_text(encoding="utf-8").splitlines()):
-            if replicas_differ(contestant, bug, json.dumps(trial["schedule"])):
+            if difference := difference_of(contestant, bug, json.dumps(trial["schedule"])):
                 names = [it.get("command", {}).get("name") for it in trial["schedule"]["steps"]]
-                counts["examine" in names, trial["verdict"] == "violated"] += 1
+                sort = "examined" if "examine" in names else "unexamined"
+                counts[f"{sort} trials with a {difference} difference",
+                       trial["verdict"] == "violated"] += 1
     return counts
 
 
-def format_damage(counts: Counter[tuple[bool, bool]]) -> str:
-    return "; ".join(
-        f"{counts[is_examined, True]} of {counts[is_examined, True] + counts[is_examined, False]} "
-        f"{word} an examination" for word, is_examined in (("with", True), ("without", False)))
+def format_damage(counts: Counter[tuple[str, bool]]) -> str:
+    return "; ".join(f"{counts[sort, True]} of {counts[sort, True] + counts[sort, False]} {sort}"
+                     for sort in sorted({sort for sort, _ in counts})) or "0 of 0 trials"

@@ -121,7 +121,7 @@ def measure_damage(pool: Executor, contestants: list[Contestant], bugs: list[Bug
         futures = [(bug, pool.submit(count_damage, each, bug, seed))
                    for bug in bugs for seed in seeds]
         for name in dict.fromkeys(bug.subject.name for bug in bugs):
-            counts: Counter[tuple[bool, bool]] = sum(
+            counts: Counter[tuple[str, bool]] = sum(
                 (it.result() for bug, it in futures if bug.subject.name == name), Counter())
             print(f"{each.name}, {name}: violated are {format_damage(counts)}", flush=True)
     return 0

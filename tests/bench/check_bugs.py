@@ -11,6 +11,7 @@ from case import ROOT
 sys.path[:0] = [str(ROOT / "bench/bugs"), str(ROOT / "bench")]
 import contest  # noqa: E402
 import scores  # noqa: E402
+from damage import difference_in  # noqa: E402
 from metering import run_metered  # noqa: E402
 from mutating import BadInput, locate, mutated  # noqa: E402
 from subjects import Subject, read_subjects  # noqa: E402
@@ -70,6 +71,16 @@ class Figures(unittest.TestCase):
     def test_each_bug_has_a_witness(self):
         self.assertEqual(sorted(bug.witness for it in read_subjects() for bug in it.bugs),
                          sorted(ROOT.glob("bench/bugs/subjects/*/witnesses/*")))
+
+
+class Damage(unittest.TestCase):
+    def test_a_difference_lasts_unless_the_replicas_agree_before_the_examination(self):
+        differs = "a prints mark 1 x\nb prints mark 1 y\n"
+        agrees = "a prints mark 2 z\nb prints mark 2 z\n"
+        examine = "examine : ok\n"
+        self.assertEqual(difference_in(agrees + examine), "")
+        self.assertEqual(difference_in(differs + agrees + examine), "repaired")
+        self.assertEqual(difference_in(differs + examine + agrees), "lasting")
 
 
 if __name__ == "__main__":

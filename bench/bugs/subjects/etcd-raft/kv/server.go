@@ -121,7 +121,6 @@ func (s *server) process(ready raft.Ready) {
 
 func (s *server) apply(entry raftpb.Entry) {
 	s.applied = entry.Index
-	s.state.addToDigest(entry)
 	if entry.Type == raftpb.EntryConfChange {
 		var change raftpb.ConfChange
 		check(change.Unmarshal(entry.Data))
@@ -134,7 +133,7 @@ func (s *server) apply(entry raftpb.Entry) {
 		s.complete(change.Call)
 	}
 	if s.printsMarks {
-		log.Printf("mark %d %d", s.applied, s.state.Digest)
+		log.Printf("mark %d %d", s.applied, s.state.digest())
 	}
 }
 

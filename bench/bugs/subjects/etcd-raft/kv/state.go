@@ -2,17 +2,13 @@ package main
 
 import (
 	"encoding/json"
-	"fmt"
 	"hash/fnv"
-
-	"go.etcd.io/etcd/raft/raftpb"
 )
 
 // state is the result of the applied entries, and the content of a snapshot.
 type state struct {
 	Values  map[int64]int64
 	Removed map[uint64]bool // former members, which a late request must not add again
-	Digest  uint64          // of all applied entries
 }
 
 // update is the content of a normal entry.
@@ -31,10 +27,11 @@ func (s *state) encode() []byte {
 	return must(json.Marshal(s))
 }
 
-func (s *state) addToDigest(entry raftpb.Entry) {
+// digest covers what a client can read.
+func (s *state) digest() uint64 {
 	hash := fnv.New64a()
-	fmt.Fprintf(hash, "%d %d %d %s", s.Digest, entry.Index, entry.Term, entry.Data)
-	s.Digest = hash.Sum64()
+	must(hash.Write(must(json.Marshal(s.Values))))
+	return hash.Sum64()
 }
 
 func (s *state) apply(change update) {
