@@ -168,8 +168,8 @@ bool depends_on_data(const service& subject, trial_lab& lab, const std::set<std:
            !expectation_of(subject, lab, {calls, admin});
 }
 
-void excuse_unproven(supervised_resources& shared, const std::string& what) {
-    if (!shared.excuses.grant(excuse::unproven_call, what))
+void excuse_unproven(supervised_resources& shared, const std::string& calls) {
+    if (!shared.excuses.grant(excuse::unproven_call, calls))
         throw bound_reached{"a call failed that was not shown to work without faults"};
 }
 
