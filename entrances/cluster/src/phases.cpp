@@ -18,7 +18,7 @@
 #include "containers/start_order.hpp"
 #include "disk_errors.hpp"
 #include "noted_failures.hpp"
-#include "recovery.hpp"
+#include "recovery/recovery.hpp"
 #include "workload/cluster_workload.hpp"
 #include "workload/workload_phases.hpp"
 

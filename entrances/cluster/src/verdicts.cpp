@@ -20,7 +20,7 @@
 #include "noted_failures.hpp"
 #include "phases.hpp"
 #include "program_assertions.hpp"
-#include "recovery.hpp"
+#include "recovery/recovery.hpp"
 #include "tests/test_phases.hpp"
 #include "workload/cluster_workload.hpp"
 #include "workload/stray_lines.hpp"

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "runaway_watch.hpp"
+#include "recovery/runaway_watch.hpp"
 
 namespace partita::detail::runaway_watch_test {
 

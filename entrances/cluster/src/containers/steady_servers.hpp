@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "cluster_control.hpp"
-#include "recovery.hpp"
+#include "recovery/recovery.hpp"
 
 namespace partita::detail {
 

@@ -11,7 +11,7 @@
 
 #include "cluster_file.hpp"
 #include "operator_state.hpp"
-#include "services.hpp"
+#include "recovery/services.hpp"
 
 /// The operations of a cluster as steps of a schedule, and their place in a trial.
 namespace partita::detail {

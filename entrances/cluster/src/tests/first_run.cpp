@@ -12,7 +12,7 @@
 #include "call_review.hpp"
 #include "disk_errors.hpp"
 #include "noted_failures.hpp"
-#include "recovery.hpp"
+#include "recovery/recovery.hpp"
 #include "test_lines.hpp"
 #include "test_phases.hpp"
 

@@ -17,7 +17,7 @@
 #include <partita/trials/test_parameters.hpp>
 #include <partita/trials/violation_kinds.hpp>
 
-#include "recovery.hpp"
+#include "recovery/recovery.hpp"
 #include "test_lines.hpp"
 #include "test_phases.hpp"
 

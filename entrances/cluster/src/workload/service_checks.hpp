@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "cluster_layout.hpp"
-#include "recovery.hpp"
-#include "services.hpp"
+#include "recovery/recovery.hpp"
+#include "recovery/services.hpp"
 
 /// Whether the store works again. Both functions require that the cluster has a workload, whose
 /// final calls have ended, and began after `earlier_lines` lines of the history.
