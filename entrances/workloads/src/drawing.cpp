@@ -331,8 +331,8 @@ std::vector<step> without_overwrites(const workload& row, std::vector<step> step
         if (line == nullptr || line->name != call_command) continue;
         call request = parse_call(row, line->arguments).value();
         const auto key = key_of(request);
-        if (!key || request.operation->is_removal) continue;
-        if (is_update(request)) new_keys[*key] = next_key++;
+        if (!key) continue;
+        if (is_update(request) && !request.operation->is_removal) new_keys[*key] = next_key++;
         if (new_keys.contains(*key)) request.arguments.front() = std::to_string(new_keys.at(*key));
         *line = command_of(request);
     }

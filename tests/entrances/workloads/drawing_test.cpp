@@ -38,7 +38,7 @@ TEST(drawn_workload, can_do_without_overwrites) {
                            {op({"put", "1", "1"}), op({"put", "8", "2"}), op({"put", "1", "3"}),
                             op({"delete", "1"}), op({"get", "1"}), op({"get", "2"})}),
         (std::vector{op({"put", "8", "1"}), op({"put", "9", "2"}), op({"put", "10", "3"}),
-                     op({"delete", "1"}), op({"get", "10"}), op({"get", "2"})}));
+                     op({"delete", "10"}), op({"get", "10"}), op({"get", "2"})}));
 }
 
 TEST(drawn_workload, reads_a_bounded_number_of_elements_for_each_call) {

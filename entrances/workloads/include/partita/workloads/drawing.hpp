@@ -38,7 +38,7 @@ struct repertoire {
                                                      const std::vector<work_burst>&,
                                                      random_source&);
 
-/// Gives each write a key of its own, which the reads after it follow. Requires: the calls
+/// Gives each write a key of its own, which later reads and deletions follow. Requires: the calls
 /// are valid.
 [[nodiscard]] std::vector<step> without_overwrites(const workload&, std::vector<step>);
 
