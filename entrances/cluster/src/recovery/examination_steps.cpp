@@ -39,6 +39,8 @@ class server_reader {
 
     /// The servers need not answer, so only the consistency level judges these reads.
     [[nodiscard]] bool read_during_fault() {
+        await_clients();
+        if (has_new_program()) shared_.unanswered_reads = 0;
         // A system that needs all its servers would cost the whole time in each turn.
         const bool is_answered = read_for(shared_.unanswered_reads < 2 ? failover_time_max : 0s);
         shared_.unanswered_reads = is_answered ? 0 : shared_.unanswered_reads + 1;
@@ -49,6 +51,7 @@ class server_reader {
     [[nodiscard]] bool read_after_recovery(duration bound) {
         bool has_promises_held = true;
         const auto read = [&]() -> std::optional<recovery_failure> {
+            await_clients();
             if (!read_for(bound)) {
                 return recovery_failure{unserved_final_client,
                                         "no server answered the step `reads` within " +
@@ -64,9 +67,13 @@ class server_reader {
     }
 
    private:
+    [[nodiscard]] bool has_new_program() const {
+        const auto starts = trial_.trace().notes<program_start>();
+        return !starts.empty() && trial_.control()->now() - starts.back().at < failover_time_max;
+    }
+
     /// Returns false if a read is still without an answer after that time.
     [[nodiscard]] bool read_for(duration time_max) {
-        await_clients();
         reads_ = workload_.row().final_calls(workload_.row(), calls_);
         // A queue or a lock cannot be read without a change.
         if (std::ranges::any_of(reads_, workloads::is_update)) return true;
