@@ -6,7 +6,7 @@ import unittest
 
 from cluster_case import ClusterCase, write
 
-ASK = """import _socket as socket, posix, sys
+ASK = """import _socket as socket, posix, sys, time
 modes = sys.argv[1:]
 def ask(host, word):
     peer = socket.socket()
@@ -23,7 +23,7 @@ SERVER = ASK + """name = posix.uname().nodename
 is_broken = posix.access('started', 0) and name == 'c'
 open('started', 'w').close()
 numbers = {it for host in 'abc' for it in ask(host, 'get').split()[1:]}
-server, has_compacted = socket.socket(), False
+server, has_compacted, start = socket.socket(), False, time.monotonic()
 server.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
 server.bind(('', 7))
 server.listen()
@@ -32,8 +32,11 @@ while True:
     peer.settimeout(0.1)
     try:
         word = peer.recv(99).decode()
+        if 'slow' in modes and word in ('get', '999') and time.monotonic() < start + 5:
+            raise OSError
         if word.isdigit() and f'{name}-drops' not in modes: numbers.add(word)
         refuses = is_broken and 'no-' + word in modes or word == 'compact' and has_compacted
+        refuses |= word == 'compact' and name == 'c' and '999' in numbers
         has_compacted |= word == 'compact' and 'compacts-once' in modes
         if not refuses: peer.sendall(' '.join(['ok', *numbers]).encode())
     except OSError:
@@ -41,8 +44,7 @@ while True:
     peer.close()
 """
 # With `leader`, all reads go to one server until that fails to answer.
-ADAPTER = ASK + """import time
-if modes[:1] == ['send']: sys.exit(not ask(*modes[1:]))
+ADAPTER = ASK + """if modes[:1] == ['send']: sys.exit(not ask(*modes[1:]))
 start = time.monotonic()
 def read(server):
     if 'only-a' in modes: server = 'a'
@@ -117,6 +119,14 @@ class Steps(SetCase):
     def test_no_server_has_to_answer_during_a_fault(self):
         self.steps(self.replicas("no-get", "recovers: off"), *ADD, *RESTART, "wait 1s",
                    "fault pause a", "fault pause b", "reads")
+
+    def test_a_restarted_server_gets_its_time_after_unanswered_reads(self):
+        file = self.replicas("slow only-a", level="immediate")
+        steps = (*ADD, "fault pause a", "reads", "reads", "fault resume a", "fault kill a",
+                 "fault kill b", "fault restart a")
+        before, after = (self.steps(file, *steps, last)["operations"]["read"]["ok"]
+                         for last in ("wait 9s", "reads"))
+        self.assertGreater(after, before)
 
     def test_no_deviation_fires_in_an_examination(self):
         late = "kill a at receive workload -> a tcp_data #3 for 1s"
@@ -201,12 +211,18 @@ class Services(SetCase):
         report = self.steps(file, "admin verify", "op add 999", "wait 1s", "fault kill store")
         self.assertIn("unproven-call", [it["name"] for it in report["excuses"]])
 
+    def test_one_server_may_refuse_data_that_arrives_late(self):
+        report = self.steps(self.replicas("slow", self.ADMIN), "admin compact server=c", "wait 9s",
+                            "op add 999", "wait 1s", "fault kill b")
+        self.assertIn("unproven-call", [it["name"] for it in report["excuses"]])
+
     def test_each_key_must_take_updates_again(self):
         file = self.cluster("workload: kv", "op get: sh -c 'cat ${key}; true'",
-                            "op put: sh -c 'mkdir ${key}.lock && echo ${value} > ${key} && "
-                            "sleep 1 && rmdir ${key}.lock'")
-        self.assertEqual(self.kind(file, "op put 3 1", "wait 500ms", "fault kill store"),
-                         "operation fails")
+                            "op put: sh -c 'mkdir $((${key} % 8)).lock && echo ${value} > ${key} "
+                            "&& sleep 1 && rmdir $((${key} % 8)).lock'")
+        for put in "op put 3 1", "op put 11 1":
+            self.assertEqual(self.kind(file, put, "wait 500ms", "fault kill store"),
+                             "operation fails")
 
     def test_a_default_search_finds_the_broken_server(self):
         report = self.search(self.replicas("no-write", "faults: kill, at most 1", "recovers: 5s",

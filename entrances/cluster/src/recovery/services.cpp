@@ -51,6 +51,10 @@ class service_check {
             if (!first_missing(required)) break;
             if (service_.changes_roles || !working_.contains(each)) (void)try_on(each);
         }
+        return has_worked(required);
+    }
+
+    [[nodiscard]] bool has_worked(const std::set<std::string>& required) const {
         return !first_missing(required);
     }
 
@@ -158,14 +162,17 @@ std::set<std::string> used_commands(const std::vector<service>& services) {
 }
 
 /// A command may need data, which the faults can have kept from the store, or refuse much of it.
-bool depends_on_data(const service& subject, trial_lab& lab, const std::set<std::string>& admin) {
+expectation with_any_data(const service& subject, trial_lab& lab,
+                          const std::set<std::string>& admin) {
     std::vector<step> calls = lab.steps();
     std::erase_if(calls, [](const step& it) {
         const auto* const request = std::get_if<command>(&it);
-        return request == nullptr || request->name != workloads::call_command;
+        return !std::holds_alternative<wait_step>(it) &&
+               (request == nullptr || request->name != workloads::call_command);
     });
-    return !expectation_of(subject, lab, {std::vector<step>{}, admin}) ||
-           !expectation_of(subject, lab, {calls, admin});
+    // Nothing is less than one server, and that is less than all.
+    return std::min(expectation_of(subject, lab, {std::vector<step>{}, admin}),
+                    expectation_of(subject, lab, {calls, admin}));
 }
 
 void excuse_unproven(supervised_resources& shared, const std::string& calls) {
@@ -223,14 +230,14 @@ std::optional<recovery_failure> check_service(live_trial& trial, const cluster_l
         service_check check(each, shared);
         if ((each.changes_roles && !with_admin) || check.works_as_usual()) continue;
         const expectation expected = expectation_of(each, lab, {.admin = admin});
-        const std::set<std::string> required = expected.value_or(std::set<std::string>{});
-        if (!check.works_in_next_round(required)) {
-            if (!expected || (each.changes_roles && depends_on_data(each, lab, admin))) {
-                excuse_unproven(shared, "`" + each.name + "`");
-                continue;
-            }
+        if (!check.works_in_next_round(expected.value_or(std::set<std::string>{}))) {
+            const expectation required = expected && each.changes_roles
+                                             ? std::min(expected, with_any_data(each, lab, admin))
+                                             : expected;
+            if (!required || required != expected) excuse_unproven(shared, "`" + each.name + "`");
+            if (!required || check.has_worked(*required)) continue;
             if (has_wrong_history(trial, cluster)) return std::nullopt;
-            if (!check.works_by(limit, required, trial)) return check.failure(required, bound);
+            if (!check.works_by(limit, *required, trial)) return check.failure(*required, bound);
         }
         // The schedule's `admin` commands can switch a server off, but need not have done so.
         const expectation usual = each.changes_roles ? std::nullopt : expectation_of(each, lab, {});

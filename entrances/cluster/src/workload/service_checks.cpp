@@ -88,14 +88,16 @@ class function_prober {
     std::uint64_t last_unique_ = 30'000;  // beyond those of check_updates()
 };
 
-/// Those that the first function has updated, or all that it may, apart from the single ones.
+/// Those that the first function has updated, or all that it may. A shared key stands for those
+/// that are written once.
 std::set<std::string> keys_to_try(const workloads::workload& row, const client_history& earlier,
                                   bool takes_all) {
     std::set<std::string> keys;
     for (std::uint64_t key = 0; key < row.shared_keys; ++key) {
         const auto updates_key = [&](const client_operation& it) {
-            return it.function == row.operations.front().function &&
-                   it.key == history_value{static_cast<std::int64_t>(key)};
+            const std::int64_t* const number = it.key.number();
+            return it.function == row.operations.front().function && number != nullptr &&
+                   static_cast<std::uint64_t>(*number) % row.shared_keys == key;
         };
         if (takes_all || std::ranges::any_of(earlier, updates_key))
             keys.insert(std::to_string(key));
