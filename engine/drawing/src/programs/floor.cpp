@@ -35,9 +35,9 @@ class floor_shapes final : public shape_table {
             const bool can_act =
                 !app_.runs_programs || (!role.is_hidden_by_tcp && !role.within_machine);
             // A lost node or link matters most.
-            const std::size_t weight = kind == fault_kind::partition              ? 6
-                                       : row_of(kind).impact == node_impact::ends ? 3
-                                                                                  : 1;
+            const bool is_sudden =
+                row_of(kind).impact == node_impact::ends && kind != fault_kind::stop;
+            const std::size_t weight = kind == fault_kind::partition ? 9 : is_sudden ? 3 : 1;
             if (plan_.allows(kind) && check_fault_kind(app_, kind) && can_act &&
                 !row_of(kind).windows.empty() && kind != fault_kind::custom)
                 kinds_.insert(kinds_.end(), weight, kind);
@@ -82,7 +82,7 @@ class floor_shapes final : public shape_table {
         for (const auto& [name, values] : app_.varied_values) {
             if (random_.chance(2, 3)) parameters.emplace(name, pick(values, random_));
         }
-        const duration scale = app_.runs_programs ? pick(std::array{1s, 3s, 8s}, random_)
+        const duration scale = app_.runs_programs ? pick(std::array{1s, 4s, 12s}, random_)
                                                   : pick(std::array{30ms, 150ms, 600ms}, random_);
         if (!kinds_.empty() && !has_one_machine(app_)) add_storm(trial, scale);
         const std::size_t clients =
@@ -106,11 +106,14 @@ class floor_shapes final : public shape_table {
         timed_steps all(app_, trial.steps);
         all.length = 0s;
         std::vector<work_burst> bursts;
-        for (std::int64_t left = random_.between(8, 24); left > 0; --left) {
+        for (std::int64_t left = random_.between(12, 32); left > 0; --left) {
             const duration begin = all.length + up_to(scale / 2) + 10ms;
-            const duration end = begin + up_to(random_.chance(1, 4) ? 10ms : scale);
-            for (const duration time : {begin - up_to(10ms), begin + up_to(end - begin)}) {
-                bursts.push_back({time, 3ms, 3});
+            const fault_row& row = row_of(pick(kinds_, random_));
+            const bool is_short = row.impact == node_impact::ends && random_.chance(1, 3);
+            const duration end = begin + (is_short ? up_to(10ms) : scale / 2 + up_to(scale / 2));
+            const duration before = begin - up_to(10ms);
+            bursts.insert(bursts.end(), {{before, 3ms, 3}, {begin, end - begin, 3}});
+            for (const duration time : {before, begin + up_to(end - begin)}) {
                 if (!commands_.empty()) all.steps.emplace(time, draw_command());
                 if (offer.draw_admin && random_.chance(1, 4))
                     all.steps.emplace(time,
@@ -118,8 +121,7 @@ class floor_shapes final : public shape_table {
             }
             const auto bits = static_cast<std::uint32_t>(random_.next() >> 40);
             const node_id victim = pick(nodes_, random_);
-            if (const auto fault =
-                    row_of(pick(kinds_, random_)).draw({victim, bits, nodes_, plan_, {}})) {
+            if (const auto fault = row.draw({victim, bits, nodes_, plan_, {}})) {
                 all.steps.emplace(begin, *fault);
                 all.steps.emplace(end, ending_of(app_, *fault));
             }
