@@ -151,33 +151,36 @@ std::optional<finding> check_outages(const name_map& hosts, const evidence& fact
 
 property history_property(const std::shared_ptr<const cluster_file>& file, const name_map& hosts,
                           const std::string& name) {
-    return {
-        name, "what the clients print passes the file's check", [=](const evidence& facts) {
-            const unwatched_scope unwatched;
-            // A name selects the assertion that has it too.
-            if (const auto assertion = one_assertion(name, hosts)) {
-                if (auto failure = assertion->check(facts)) return failure;
-            }
-            if (auto failure = name == "history" ? unexpected_result_in(facts.trace) : std::nullopt)
-                return failure;
-            // incomplete_trial() has the better reason why little was printed.
-            const bool is_cut_short = recovery_failure_in(facts.trace).has_value();
-            const auto& cluster = file->layout(facts.settings);
-            const auto check = [&] {
-                return check_histories(cluster->checks, name, hosts, facts, is_cut_short);
-            };
-            if (name != "history" || !cluster->workload) return check();
-            try {
-                return with_review(check(), *cluster->workload, facts.trace);
-            } catch (const bound_reached&) {
-                // What the checker cannot decide may be clear from the final calls.
-                if (auto failure = with_review({}, *cluster->workload, facts.trace)) return failure;
-                throw;
-            }
-        }};
+    return {name, "what the clients print passes the file's check", [=](const evidence& facts) {
+                const unwatched_scope unwatched;
+                // A name selects the assertion that has it too.
+                if (const auto assertion = one_assertion(name, hosts)) {
+                    if (auto failure = assertion->check(facts)) return failure;
+                }
+                return history_failure(*file->layout(facts.settings), name, hosts, facts);
+            }};
 }
 
 }  // namespace
+
+std::optional<finding> history_failure(const cluster_layout& cluster, const std::string& name,
+                                       const name_map& hosts, const evidence& facts) {
+    if (auto failure = name == "history" ? unexpected_result_in(facts.trace) : std::nullopt)
+        return failure;
+    // incomplete_trial() has the better reason why little was printed.
+    const bool is_cut_short = recovery_failure_in(facts.trace).has_value();
+    const auto check = [&] {
+        return check_histories(cluster.checks, name, hosts, facts, is_cut_short);
+    };
+    if (name != "history" || !cluster.workload) return check();
+    try {
+        return with_review(check(), *cluster.workload, facts.trace);
+    } catch (const bound_reached&) {
+        // What the checker cannot decide may be clear from the final calls.
+        if (auto failure = with_review({}, *cluster.workload, facts.trace)) return failure;
+        throw;
+    }
+}
 
 std::vector<property> cluster_properties(const std::shared_ptr<const cluster_file>& file,
                                          const name_map& hosts) {

@@ -16,6 +16,11 @@ namespace partita::detail {
 [[nodiscard]] std::vector<property> cluster_properties(const std::shared_ptr<const cluster_file>&,
                                                        const name_map& hosts);
 
+/// The checks of what the clients have printed, for the property of that name. Throws bound_reached
+/// if they cannot decide.
+[[nodiscard]] std::optional<finding> history_failure(const cluster_layout&, const std::string& name,
+                                                     const name_map& hosts, const evidence&);
+
 /// For application::excuse: a failed set-up, or a gap before the failure.
 [[nodiscard]] std::optional<violation> excuse_failure(const cluster_layout&, const name_map& hosts,
                                                       const trace&, const violation& failure);

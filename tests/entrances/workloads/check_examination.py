@@ -188,6 +188,14 @@ class Services(SetCase):
         self.assertEqual(self.kind(self.replicas("no-write b-drops"), *ADD, *RESTART),
                          "stale server")
 
+    def test_a_garbled_answer_comes_first(self):
+        file = self.cluster("workload: kv", "admin verify: sh -c 'test ! -e 3.lock'",
+                            "op get: sh -c 'cat ${key}.lock ${key}; true'",
+                            "op put: sh -c 'echo ${value} > ${key}; test ${value} != 999 || "
+                            "{ echo x > 3.lock; sleep 1; rm 3.lock; }'")
+        self.assertEqual(self.kind(file, "admin verify", "op put 3 999", "wait 500ms",
+                                   "fault kill store"), "unexpected result")
+
     def test_an_admin_command_must_work_again_unless_it_works_only_once(self):
         steps = *ADD, "admin compact server=c", "admin compact server=a", *RESTART
         self.assertEqual(self.kind(self.replicas("no-compact", self.ADMIN), *steps),

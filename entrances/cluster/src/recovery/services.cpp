@@ -9,6 +9,7 @@
 
 #include "cluster_control.hpp"
 #include "operations/operation_steps.hpp"
+#include "verdicts.hpp"
 #include "workload/prober.hpp"
 #include "workload/service_checks.hpp"
 #include "workload/workload_phases.hpp"
@@ -181,7 +182,7 @@ void excuse_unproven(supervised_resources& shared, const std::string& calls) {
 }
 
 /// Lost data is the worse failure, but the property `recovers` is checked first.
-bool has_wrong_history(live_trial& trial, const cluster_layout& cluster) try {
+bool has_wrong_history(live_trial& trial, const cluster_layout& cluster) {
     const std::vector<node_id> none;
     const evidence facts{.settings = *resources_of(trial, cluster).parameters,
                          .history = trial.history(),
@@ -190,11 +191,14 @@ bool has_wrong_history(live_trial& trial, const cluster_layout& cluster) try {
                          .crashed = none,
                          .down = none,
                          .is_disturbed = true};
-    return trial.control()->has_property("history") &&
-           ((cluster.workload && with_review({}, *cluster.workload, facts.trace)) ||
-            check_histories(cluster.checks, "history", {}, facts, false));
-} catch (const bound_reached&) {
-    return false;  // the checker cannot decide
+    return std::ranges::any_of(cluster.checks, [&](const cluster_check& it) {
+        try {
+            return trial.control()->has_property(it.property) &&
+                   history_failure(cluster, it.property, {}, facts);
+        } catch (const bound_reached&) {
+            return false;  // the checker cannot decide
+        }
+    });
 }
 
 }  // namespace
