@@ -164,7 +164,7 @@ class Searches(SetCase):
                       report["tested"]["not_tried"])
 
     def test_the_floor_has_long_trials_and_the_same_examination(self):
-        report = self.search(self.replicas("", "faults: pause", "converges: off"), "--floor",
+        report = self.search(self.replicas("only-a", "faults: pause"), "--floor",
                              "--trials=2", "--examine=100", "--trial-log=log")
         self.assertEqual((list(report["tested"]["shapes"]), report["tested"]["examined_trials"]),
                          (["floor"], 1))
