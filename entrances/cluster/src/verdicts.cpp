@@ -165,6 +165,7 @@ property history_property(const std::shared_ptr<const cluster_file>& file, const
 
 std::optional<finding> history_failure(const cluster_layout& cluster, const std::string& name,
                                        const name_map& hosts, const evidence& facts) {
+    const unwatched_scope unwatched;
     if (auto failure = name == "history" ? unexpected_result_in(facts.trace) : std::nullopt)
         return failure;
     // incomplete_trial() has the better reason why little was printed.

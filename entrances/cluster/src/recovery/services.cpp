@@ -171,7 +171,7 @@ expectation with_any_data(const service& subject, trial_lab& lab,
         return !std::holds_alternative<wait_step>(it) &&
                (request == nullptr || request->name != workloads::call_command);
     });
-    // Nothing is less than one server, and that is less than all.
+    // The weaker one: no entry sorts before an empty set, and that before all servers.
     return std::min(expectation_of(subject, lab, {std::vector<step>{}, admin}),
                     expectation_of(subject, lab, {calls, admin}));
 }
