@@ -1,11 +1,14 @@
 #include "services.hpp"
 
 #include <algorithm>
+#include <deque>
 #include <iterator>
 #include <map>
 #include <set>
 
+#include <partita/checkers/operation_counts.hpp>
 #include <partita/schedules/excuses.hpp>
+#include <partita/workloads/final_reads.hpp>
 
 #include "cluster_control.hpp"
 #include "operations/operation_steps.hpp"
@@ -162,18 +165,40 @@ std::set<std::string> used_commands(const std::vector<service>& services) {
     return names;
 }
 
-/// A command may need data, which the faults can have kept from the store, or refuse much of it.
-expectation with_any_data(const service& subject, trial_lab& lab,
+/// The waits and calls of the schedule. With `acknowledged`, only those updates of them.
+std::vector<step> calls_of(live_trial& trial, const cluster_layout& cluster, bool acknowledged) {
+    std::map<std::uint32_t, std::deque<bool>> outcomes;  // a client makes its calls in their order
+    if (acknowledged && cluster.workload) {
+        const split_history history(trial.trace(), *cluster.workload, SIZE_MAX);
+        for (const client_operation& each : history.earlier) {
+            if (is_update(each))
+                outcomes[cluster.workload->client_of(each.process)].push_back(
+                    workloads::is_acknowledged(each));
+        }
+    }
+    std::vector<step> calls;
+    for (const step& each : resources_of(trial, cluster).lab->steps()) {
+        if (std::holds_alternative<wait_step>(each)) calls.push_back(each);
+        const auto* const line = std::get_if<command>(&each);
+        if (line == nullptr || line->name != workloads::call_command || !cluster.workload) continue;
+        const auto request =
+            workloads::parse_call(cluster.workload->row(), line->arguments).value();
+        std::deque<bool>& own = outcomes[request.client];
+        if (!acknowledged || !is_update(request) || (!own.empty() && own.front()))
+            calls.push_back(each);
+        if (is_update(request) && !own.empty()) own.pop_front();
+    }
+    return calls;
+}
+
+/// A command may need or refuse data, and the faults can have kept any update from the store.
+expectation with_any_data(const service& subject, live_trial& trial, const cluster_layout& cluster,
                           const std::set<std::string>& admin) {
-    std::vector<step> calls = lab.steps();
-    std::erase_if(calls, [](const step& it) {
-        const auto* const request = std::get_if<command>(&it);
-        return !std::holds_alternative<wait_step>(it) &&
-               (request == nullptr || request->name != workloads::call_command);
-    });
-    // The weaker one: no entry sorts before an empty set, and that before all servers.
-    return std::min(expectation_of(subject, lab, {std::vector<step>{}, admin}),
-                    expectation_of(subject, lab, {calls, admin}));
+    trial_lab& lab = *resources_of(trial, cluster).lab;
+    // The weakest: no entry sorts before an empty set, and that before all servers.
+    return std::min({expectation_of(subject, lab, {std::vector<step>{}, admin}),
+                     expectation_of(subject, lab, {calls_of(trial, cluster, false), admin}),
+                     expectation_of(subject, lab, {calls_of(trial, cluster, true), admin})});
 }
 
 void excuse_unproven(supervised_resources& shared, const std::string& calls) {
@@ -235,9 +260,10 @@ std::optional<recovery_failure> check_service(live_trial& trial, const cluster_l
         if ((each.changes_roles && !with_admin) || check.works_as_usual()) continue;
         const expectation expected = expectation_of(each, lab, {.admin = admin});
         if (!check.works_in_next_round(expected.value_or(std::set<std::string>{}))) {
-            const expectation required = expected && each.changes_roles
-                                             ? std::min(expected, with_any_data(each, lab, admin))
-                                             : expected;
+            const expectation required =
+                expected && each.changes_roles
+                    ? std::min(expected, with_any_data(each, trial, cluster, admin))
+                    : expected;
             if (!required || required != expected) excuse_unproven(shared, "`" + each.name + "`");
             if (!required || check.has_worked(*required)) continue;
             if (has_wrong_history(trial, cluster)) return std::nullopt;
