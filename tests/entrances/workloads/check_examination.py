@@ -240,6 +240,13 @@ class Services(SetCase):
             self.assertEqual(self.kind(file, put, "wait 500ms", "fault kill store"),
                              "operation fails")
 
+    def test_the_keys_that_are_written_once_must_take_updates_again(self):
+        file = self.cluster("workload: kv", "op get: sh -c 'cat ${key}; true'",
+                            "op put: sh -c 'mkdir $((${key} > 7)).lock && echo ${value} > ${key} "
+                            "&& sleep 1 && rmdir $((${key} > 7)).lock'")
+        self.assertEqual(self.kind(file, "op put 11 1", "wait 500ms", "fault kill store"),
+                         "operation fails")
+
     def test_a_default_search_finds_the_broken_server(self):
         report = self.search(self.replicas("no-write", "faults: kill, at most 1", "recovers: 5s",
                                            "converges: off"), "--trials=20", "--no-shrink", code=1)

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 #include <set>
+#include <utility>
 
 #include <partita/schedules/excuses.hpp>
 #include <partita/text/number.hpp>
@@ -88,8 +89,8 @@ class function_prober {
     std::uint64_t last_unique_ = 30'000;  // beyond those of check_updates()
 };
 
-/// Those that the first function has updated, or all that it may. A shared key stands for those
-/// that are written once.
+/// Those that the first function has updated, or all that it may. Those that are written once are
+/// too many, so the first of them and the shared ones stand for them.
 std::set<std::string> keys_to_try(const workloads::workload& row, const client_history& earlier,
                                   bool takes_all) {
     std::set<std::string> keys;
@@ -102,6 +103,13 @@ std::set<std::string> keys_to_try(const workloads::workload& row, const client_h
         if (takes_all || std::ranges::any_of(earlier, updates_key))
             keys.insert(std::to_string(key));
     }
+    const auto has_single_key = [&row](const client_operation& it) {
+        return it.key.number() != nullptr &&
+               std::cmp_greater_equal(*it.key.number(), row.shared_keys);
+    };
+    if (!keys.empty() && !row.only_grows &&
+        (takes_all || std::ranges::any_of(earlier, has_single_key)))
+        keys.insert(std::to_string(row.shared_keys));
     return keys;
 }
 
