@@ -196,6 +196,11 @@ class Services(SetCase):
         self.assertEqual(self.kind(file, "admin verify", "op put 3 999", "wait 500ms",
                                    "fault kill store"), "unexpected result")
 
+    def test_the_users_own_check_comes_first(self):
+        for checker, kind in ("false", "checker failed"), ("true", "server does not serve"):
+            file = self.replicas("no-write", f"check price: run {checker}", "recovers: 5s")
+            self.assertEqual(self.kind(file, *ADD, *RESTART), kind)
+
     def test_an_admin_command_must_work_again_unless_it_works_only_once(self):
         steps = *ADD, "admin compact server=c", "admin compact server=a", *RESTART
         self.assertEqual(self.kind(self.replicas("no-compact", self.ADMIN), *steps),

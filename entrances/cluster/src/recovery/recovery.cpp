@@ -86,6 +86,10 @@ class recovery {
         if (goes_on() && trial_.trace().notes<policy_exit>().size() != watched_exits_)
             (void)wait_for_steady_servers();
         if (goes_on()) run_checkers();
+        if (goes_on() && service_failure_ && !has_wrong_history(trial_, cluster_))
+            (void)give_up(
+                cluster_.workload ? cluster_.workload->host.node : cluster_.operations->machine,
+                *service_failure_);
         if (cluster_.operations) resources_of(trial_, cluster_).operations->is_over = true;
     }
 
@@ -111,7 +115,7 @@ class recovery {
         try {
             runaway_watch watch(trial_, cluster_, shared_, bound_);
             phase();
-            watch.note_end(has_given_up_);
+            watch.note_end(has_given_up_ || service_failure_);
         } catch (const runaway& error) {
             cut = error;
         }
@@ -163,9 +167,7 @@ class recovery {
         // These are last, because final clients would not expect their updates.
         if (has_tests && goes_on()) has_given_up_ = !run_tests_again(trial_, cluster_, bound_);
         if (!trial_.is_disturbed() || !goes_on()) return;
-        if (const auto failure = check_service(trial_, cluster_, earlier_lines_, bound_))
-            (void)give_up(workload != nullptr ? workload->host.node : cluster_.operations->machine,
-                          *failure);
+        service_failure_ = check_service(trial_, cluster_, earlier_lines_, bound_);
     }
 
     /// Returns whether they have succeeded. The clients repeat them.
@@ -558,6 +560,7 @@ class recovery {
     disk_supervisor supervisor_{trial_, cluster_};
     std::string failed_exit_;        // describes the first one
     std::size_t earlier_lines_ = 0;  // of the history, before the final calls
+    std::optional<recovery_failure> service_failure_;
     bool is_decided_ = false;
     bool has_given_up_ = false;
     std::size_t watched_exits_ = 0;  // under a restart policy, up to the end of the last watch

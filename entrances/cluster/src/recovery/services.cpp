@@ -206,7 +206,8 @@ void excuse_unproven(supervised_resources& shared, const std::string& calls) {
         throw bound_reached{"a call failed that was not shown to work without faults"};
 }
 
-/// Lost data is the worse failure, but the property `recovers` is checked first.
+}  // namespace
+
 bool has_wrong_history(live_trial& trial, const cluster_layout& cluster) {
     const std::vector<node_id> none;
     const evidence facts{.settings = *resources_of(trial, cluster).parameters,
@@ -225,8 +226,6 @@ bool has_wrong_history(live_trial& trial, const cluster_layout& cluster) {
         }
     });
 }
-
-}  // namespace
 
 void measure_if_undisturbed(live_trial& trial, const cluster_layout& cluster,
                             std::size_t earlier_lines) {

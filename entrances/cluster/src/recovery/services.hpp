@@ -34,4 +34,8 @@ void measure_if_undisturbed(live_trial&, const cluster_layout&, std::size_t earl
                                                             std::size_t earlier_lines,
                                                             duration bound);
 
+/// Lost data is the worse failure, but the property `recovers` is checked first. A check by a
+/// program counts only after it has run.
+[[nodiscard]] bool has_wrong_history(live_trial&, const cluster_layout&);
+
 }  // namespace partita::detail
