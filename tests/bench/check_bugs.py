@@ -1,5 +1,6 @@
 """check_bugs.py PARTITA [TEST...]: the rules of `tools/bench bugs`."""
 import dataclasses
+import hashlib
 import json
 import pathlib
 import sys
@@ -14,7 +15,7 @@ import scores  # noqa: E402
 from damage import difference_in  # noqa: E402
 from metering import run_metered  # noqa: E402
 from mutating import BadInput, locate, mutated  # noqa: E402
-from subjects import Subject, read_subjects  # noqa: E402
+from subjects import BUDGETS, Subject, read_subjects  # noqa: E402
 
 SOURCE = "int f() {\n    return a && b;\n}\n"
 BUGS = Subject("store", "", "mutants", [], bug_names=["lost", "stale", "torn"]).bugs
@@ -67,6 +68,11 @@ class Figures(unittest.TestCase):
         burn = f"{sys.executable} -c 'import time\nwhile time.process_time() < 0.5: pass'"
         process = run_metered(["sh", "-c", f"({burn} &) | cat"], ROOT, lambda _: False)
         self.assertGreater(process.samples[-1][1], 0.4)
+
+    def test_the_subjects_and_budgets_are_those_of_the_release(self):
+        digest = hashlib.sha256("".join(it.digest for it in read_subjects()).encode()).hexdigest()
+        self.assertEqual((digest[:16], BUDGETS),
+                         ("b233e25f54432916", {"mutants": 60, "actors": 10, "races": 10}))
 
     def test_each_bug_has_a_witness(self):
         self.assertEqual(sorted(bug.witness for it in read_subjects() for bug in it.bugs),
