@@ -226,11 +226,13 @@ class Services(SetCase):
 
     def test_an_admin_command_may_refuse_what_a_failed_update_has_left(self):
         file = self.cluster("workload: kv", "op get: sh -c 'cat ${key}; true'",
-                            "op put: sh -c 'sleep 0.2; echo ${value} > ${key}'",
+                            "op put: sh -c 'sleep 0.2; echo ${value} > ${key}; sleep 0.2'",
                             "admin verify: sh -c '! grep -qx 999 9'")
-        report = self.steps(file, "admin verify", "op put 9 999", "wait 1s", "op put 9 1",
-                            "wait 100ms", "fault kill store")
-        self.assertIn("unproven-call", [it["name"] for it in report["excuses"]])
+        for wait in "wait 1s", "wait 300ms":
+            report = self.steps(file, "admin verify", "op put 9 999", wait, "fault kill store",
+                                "fault restart store", "wait 9s", "op put 9 1", "wait 100ms",
+                                "fault kill store")
+            self.assertIn("unproven-call", [it["name"] for it in report["excuses"]])
 
     def test_one_server_may_refuse_data_that_arrives_late(self):
         report = self.steps(self.replicas("slow", self.ADMIN), "admin compact server=c", "wait 9s",

@@ -165,17 +165,36 @@ std::set<std::string> used_commands(const std::vector<service>& services) {
     return names;
 }
 
-/// The waits and calls of the schedule. With `acknowledged`, only those updates of them.
-std::vector<step> calls_of(live_trial& trial, const cluster_layout& cluster, bool acknowledged) {
-    std::map<std::uint32_t, std::deque<bool>> outcomes;  // a client makes its calls in their order
-    if (acknowledged && cluster.workload) {
-        const split_history history(trial.trace(), *cluster.workload, SIZE_MAX);
-        for (const client_operation& each : history.earlier) {
-            if (is_update(each))
-                outcomes[cluster.workload->client_of(each.process)].push_back(
-                    workloads::is_acknowledged(each));
-        }
+void add_leaves(const history_value& value, std::set<history_value>& leaves) {
+    if (const history_values* const parts = value.list()) {
+        for (const history_value& each : *parts) add_leaves(each, leaves);
+    } else if (!value.nothing()) {
+        leaves.insert(value);
     }
+}
+
+/// By client, in the order of its updates: whether each was acknowledged, or its value was read.
+using known_effects = std::map<std::uint32_t, std::deque<bool>>;
+
+known_effects effects_in(const trace& log, const cluster_workload& workload) {
+    const client_history history = split_history(log, workload, SIZE_MAX).earlier;
+    std::set<history_value> read;
+    for (const client_operation& each : history) {
+        if (!is_update(each)) add_leaves(each.result, read);
+    }
+    known_effects effects;
+    for (const client_operation& each : history) {
+        if (is_update(each))
+            effects[workload.client_of(each.process)].push_back(workloads::is_acknowledged(each) ||
+                                                                read.contains(each.argument));
+    }
+    return effects;
+}
+
+/// The waits and calls of the schedule. `needs_effect`: only the updates with a known effect.
+std::vector<step> calls_of(live_trial& trial, const cluster_layout& cluster, bool needs_effect) {
+    known_effects effects;
+    if (needs_effect && cluster.workload) effects = effects_in(trial.trace(), *cluster.workload);
     std::vector<step> calls;
     for (const step& each : resources_of(trial, cluster).lab->steps()) {
         if (std::holds_alternative<wait_step>(each)) calls.push_back(each);
@@ -183,8 +202,8 @@ std::vector<step> calls_of(live_trial& trial, const cluster_layout& cluster, boo
         if (line == nullptr || line->name != workloads::call_command || !cluster.workload) continue;
         const auto request =
             workloads::parse_call(cluster.workload->row(), line->arguments).value();
-        std::deque<bool>& own = outcomes[request.client];
-        if (!acknowledged || !is_update(request) || (!own.empty() && own.front()))
+        std::deque<bool>& own = effects[request.client];
+        if (!needs_effect || !is_update(request) || (!own.empty() && own.front()))
             calls.push_back(each);
         if (is_update(request) && !own.empty()) own.pop_front();
     }
