@@ -197,7 +197,8 @@ class Services(SetCase):
                                    "fault kill store"), "unexpected result")
 
     def test_the_users_own_check_comes_first(self):
-        for checker, kind in ("false", "checker failed"), ("true", "server does not serve"):
+        for checker, kind in (("false", "checker failed"), ("true", "server does not serve"),
+                              ("sleep 100000", "server does not serve")):
             file = self.replicas("no-write", f"check price: run {checker}", "recovers: 5s")
             self.assertEqual(self.kind(file, *ADD, *RESTART), kind)
 

@@ -206,8 +206,9 @@ class recovery {
                 });
                 return has_ended;
             };
-            if (!control_.run_until(is_over, setup_time_max))
-                throw bound_reached{"a checker did not end"};
+            if (control_.run_until(is_over, setup_time_max)) continue;
+            if (service_failure_) return;
+            throw bound_reached{"a checker did not end"};
         }
     }
 
