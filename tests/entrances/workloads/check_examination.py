@@ -230,9 +230,9 @@ class Services(SetCase):
                             "op put: sh -c 'sleep 0.2; echo ${value} > ${key}; sleep 0.2'",
                             "admin verify: sh -c '! grep -qx 999 9'")
         for wait in "wait 1s", "wait 300ms":
-            report = self.steps(file, "admin verify", "op put 9 999", wait, "fault kill store",
-                                "fault restart store", "wait 9s", "op put 9 1", "wait 100ms",
-                                "fault kill store")
+            report = self.steps(file, "admin verify", "op put 7 1", "wait 1s", "op put 9 999", wait,
+                                "fault kill store", "fault restart store", "wait 9s", "op put 9 1",
+                                "wait 100ms", "fault kill store")
             self.assertIn("unproven-call", [it["name"] for it in report["excuses"]])
 
     def test_one_server_may_refuse_data_that_arrives_late(self):

@@ -178,15 +178,15 @@ using known_effects = std::map<std::uint32_t, std::deque<bool>>;
 
 known_effects effects_in(const trace& log, const cluster_workload& workload) {
     const client_history history = split_history(log, workload, SIZE_MAX).earlier;
-    std::set<history_value> read;
+    std::map<history_value, std::set<history_value>> read;  // by key
     for (const client_operation& each : history) {
-        if (!is_update(each)) add_leaves(each.result, read);
+        if (!is_update(each)) add_leaves(each.result, read[each.key]);
     }
     known_effects effects;
     for (const client_operation& each : history) {
         if (is_update(each))
-            effects[workload.client_of(each.process)].push_back(workloads::is_acknowledged(each) ||
-                                                                read.contains(each.argument));
+            effects[workload.client_of(each.process)].push_back(
+                workloads::is_acknowledged(each) || read[each.key].contains(each.argument));
     }
     return effects;
 }
