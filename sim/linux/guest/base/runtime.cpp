@@ -102,7 +102,24 @@ memcmp:                                 # rdi, rsi: the two ranges, rdx: size
 2:  ret
 
 memchr:                                 # rdi: range, sil: byte, rdx: size
-    lea -1(%rdi), %rax
+    movabs $0x0101010101010101, %r8
+    movabs $0x8080808080808080, %r9
+    movzbl %sil, %esi
+    imul %r8, %rsi
+3:  cmp $8, %rdx                        # skips the words that lack the byte
+    jb 4f
+    mov (%rdi), %rax
+    xor %rsi, %rax
+    mov %rax, %rcx
+    sub %r8, %rax
+    not %rcx
+    and %rcx, %rax
+    test %r9, %rax
+    jnz 4f
+    add $8, %rdi
+    sub $8, %rdx
+    jmp 3b
+4:  lea -1(%rdi), %rax
 1:  inc %rax
     sub $1, %rdx
     jc 2f
