@@ -276,6 +276,11 @@ std::optional<recovery_failure> check_service(live_trial& trial, const cluster_l
         const time_point limit = later(trial.control()->now(), bound);
         service_check check(each, shared);
         if ((each.changes_roles && !with_admin) || check.works_as_usual()) continue;
+        // Each further expectation costs a trial, and an `admin` command is often just busy.
+        if (each.changes_roles) trial.take("wait 1s");
+        if (each.changes_roles && check.works_as_usual()) continue;
+        const expectation usual = each.changes_roles ? std::nullopt : expectation_of(each, lab, {});
+        if (usual && check.works_in_next_round(*usual)) continue;
         const expectation expected = expectation_of(each, lab, {.admin = admin});
         if (!check.works_in_next_round(expected.value_or(std::set<std::string>{}))) {
             const expectation required =
@@ -288,7 +293,6 @@ std::optional<recovery_failure> check_service(live_trial& trial, const cluster_l
             if (!check.works_by(limit, *required, trial)) return check.failure(*required, bound);
         }
         // The schedule's `admin` commands can switch a server off, but need not have done so.
-        const expectation usual = each.changes_roles ? std::nullopt : expectation_of(each, lab, {});
         if (usual && !check.works_in_next_round(*usual))
             excuse_unproven(shared, "`" + each.name + "` on some servers");
     }
