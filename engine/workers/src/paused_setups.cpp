@@ -98,8 +98,16 @@ std::optional<trial_report> paused_setups::run_in_copy(const single_order& order
 }
 
 bool paused_setups::on_pause(bool has_used_late_seed) try {
-    if (std::chrono::steady_clock::now() - start_ < paused_time_min) return false;
-    if (copies_.size() == paused_copies_max) copies_.pop_back();
+    constexpr int saving_factor_max = 4;
+    const std::chrono::nanoseconds saving = std::chrono::steady_clock::now() - start_;
+    if (saving < paused_time_min) return false;
+    if (copies_.size() == paused_copies_max) {
+        // The many short set-ups of a search must not displace that of an aged system.
+        const auto last = std::find_if(copies_.rbegin(), copies_.rend(), [&](const auto& it) {
+            return it.saving < saving_factor_max * saving;
+        });
+        copies_.erase(std::prev(last == copies_.rend() ? copies_.end() : last.base()));
+    }
     pipe_pair ends = make_pipe();
     const pid_t process = fork_dependent();
     if (process == 0) {
@@ -112,6 +120,7 @@ bool paused_setups::on_pause(bool has_used_late_seed) try {
     paused_copy& copy = copies_.emplace_front();
     copy.identity = trials_.setup_identity(contents_, has_used_late_seed).value();
     copy.uses_late_seed = has_used_late_seed;
+    copy.saving = saving;
     copy.process = process;
     copy.pipe = std::move(ends.ours);
     return false;

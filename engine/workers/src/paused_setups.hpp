@@ -37,6 +37,7 @@ class paused_setups final : private setup_pause {
 
         std::string identity;
         bool uses_late_seed = false;
+        std::chrono::nanoseconds saving{0};  ///< for each trial
         pid_t process = -1;
         pipe_end pipe;
     };
