@@ -24,9 +24,11 @@ struct cluster_check {
     /// Rewrites the operations for the checker, given the time of each line. Returns a failure that
     /// the checker might miss. May be empty.
     std::function<std::optional<finding>(client_history&, std::span<const time_point>)> adapt{};
+    /// Before that, takes out what the system does not promise in this trial. May be empty.
+    std::function<void(client_history&, const trace&)> weaken{};
 
     [[nodiscard]] bool has_options() const {
-        return adapt || initial || !clients.empty() || !functions.empty();
+        return adapt || weaken || initial || !clients.empty() || !functions.empty();
     }
 };
 

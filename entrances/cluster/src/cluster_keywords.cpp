@@ -280,11 +280,13 @@ result<declared_faults> faults_in(const word_list& line) {
     const word_list rest(limit, words.end());
     const std::string number = rest.size() > 2 ? rest[2] : "";
     const std::string phrase = joined(rest, " ");
-    faults.tolerance = parse_number<std::uint32_t>(number, 0, cluster_hosts_max);
+    faults.tolerance = number == "all" ? fault_plan::unbounded
+                                       : parse_number<std::uint32_t>(number, 0, cluster_hosts_max);
     if (faults.tolerance &&
         (phrase == "at most " + number || phrase == "at most " + number + " at once"))
         return faults;
-    return bad_input("found " + shown(phrase) + ", expected `at most N`, a number of nodes");
+    return bad_input("found " + shown(phrase) +
+                     ", expected `at most N`, a number of nodes, or `at most all`");
 }
 
 result<void> apply_faults(layout_builder& builder, const cluster_line& line) {
@@ -313,7 +315,7 @@ constexpr auto keyword_table = [] {
         {"workload", unnamed, "NAME [OPTION ...]", words, single, workload, apply_workload},
         {"op", named, "COMMAND", command, single, operations, apply_op, "FUNCTION"},
         {"adapter", named, "COMMAND", command, many, machines, apply_adapter, "[NAME]", or_nothing},
-        {"durable", unnamed, "on|off", words, single, settings, apply_durable},
+        {"durable", unnamed, "on|off|after DURATION", words, single, settings, apply_durable},
         {"converges", unnamed, "DURATION|off", words, single, settings, apply_converges},
         {"available", unnamed, "DURATION|off", words, single, settings, apply_available},
         {"faulty", unnamed, "NAME ...", words, many, roles, apply_faulty},

@@ -45,7 +45,8 @@ std::vector<std::string> parts_of_property(const cluster_layout& cluster,
         if (each.property == property) parts.push_back(part_of_check(each));
     }
     if (cluster.workload && property == "history") {
-        if (cluster.workload->is_durable) parts.emplace_back("durable");
+        if (const auto time = cluster.workload->loss_time; cluster.workload->is_durable)
+            parts.push_back(time ? "durable after " + to_text(*time) : "durable");
         if (cluster.workload->converges) parts.emplace_back("converges");
         if (const auto lease = cluster.workload->lease) parts.push_back("lease=" + to_text(*lease));
     }

@@ -46,6 +46,8 @@ struct cluster_workload {
 
     // The promises.
     bool is_durable = true;
+    /// A power loss may take the updates that were acknowledged at most this long before it.
+    std::optional<duration> loss_time;
     bool converges = true;
     bool can_compare_servers = false;  ///< there are several, and a read can select one
     duration catch_up_time{0};  ///< after the first final read, for those that lack an update
@@ -53,6 +55,9 @@ struct cluster_workload {
     std::vector<node_id> members;        ///< all servers, of which a minority may be faulty
 
     [[nodiscard]] const workloads::workload& row() const { return *repertoire.workload; }
+    [[nodiscard]] bool has_client_adapters() const {
+        return place == operation_place::client && !adapter.empty();
+    }
     /// A client is a new process of the history after each unknown outcome: client 2 is the
     /// processes 2, 102, 202, ...
     [[nodiscard]] std::int64_t process_of(std::uint32_t client,
@@ -94,6 +99,13 @@ PARTITA_MESSAGE(start_in_process, call, process)
     return {&workload.row().at(message.function), message.arguments, message.client, message.server,
             message.size};
 }
+/// A call within the set-up.
+struct start_ageing_call {
+    start_operation call;
+};
+PARTITA_MESSAGE(start_ageing_call, call)
+struct start_adapters {};
+PARTITA_MESSAGE(start_adapters)
 /// setup_done follows when workload::first_read has succeeded, or else job_failure.
 struct start_first_read {};
 PARTITA_MESSAGE(start_first_read)
@@ -200,7 +212,8 @@ struct broken_promise {
     std::string explanation;
 };
 PARTITA_MESSAGE(broken_promise, kind, explanation)
-/// The outage_watch or a step `reads` has added a call to the history, as a step `op` does.
+/// The set-up, the outage_watch or a step `reads` has added a call to the history, as a step `op`
+/// does.
 struct watch_call {
     start_operation call;
 };

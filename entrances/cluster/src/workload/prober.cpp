@@ -6,6 +6,8 @@
 #include <partita/checkers/history_codec.hpp>
 #include <partita/trials/printed_history.hpp>
 
+#include "recent_losses.hpp"
+
 namespace partita::detail {
 
 using namespace std::chrono_literals;
@@ -36,8 +38,9 @@ std::vector<workloads::call> calls_so_far(live_trial& trial, const cluster_workl
 
 split_history::split_history(const trace& log, const cluster_workload& workload,
                              std::size_t earlier_lines) {
-    for (client_operation& each :
-         printed_history(log, {}, {workload.host.node}).value_or(client_history{}))
+    client_history all = printed_history(log, {}, {workload.host.node}).value_or(client_history{});
+    allow_recent_losses(all, log, workload);
+    for (client_operation& each : all)
         (each.line <= earlier_lines ? earlier : finals).push_back(std::move(each));
 }
 

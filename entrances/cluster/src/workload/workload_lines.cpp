@@ -20,6 +20,7 @@
 #include "cluster_workload.hpp"
 #include "layout_builder.hpp"
 #include "operation_texts.hpp"
+#include "recent_losses.hpp"
 
 namespace partita::detail {
 
@@ -356,6 +357,10 @@ void add_workload_check(cluster_layout& layout, cluster_workload& workload) {
     if (own.clients.size() == written.size() + 1) own.clients.clear();
     if (!written.empty()) workload.process_offset = process_offset;
     own.adapt = adaptation_for(workload);
+    if (workload.loss_time)
+        own.weaken = [workload](client_history& history, const trace& log) {
+            allow_recent_losses(history, log, workload);
+        };
     layout.checks.insert(layout.checks.begin(), std::move(own));
 }
 
@@ -447,8 +452,20 @@ result<void> apply_durable(layout_builder& builder, const cluster_line& line) {
     if (!builder.workload || builder.workload->line == 0)
         return refuse_workload("a line `durable` needs a line `workload: NAME`");
     const std::string text = lower_case(joined(line.words, " "));
-    if (text != "on" && text != "off") return bad_values(line);
-    builder.workload->workload.is_durable = text == "on";
+    cluster_workload& workload = builder.workload->workload;
+    workload.is_durable = text != "off";
+    if (text == "on" || text == "off") return {};
+    if (!text.starts_with("after ")) return bad_values(line);
+    const auto time =
+        parse_duration(lower_case(joined(word_list(line.words.begin() + 1, line.words.end()), "")));
+    if (!time || *time <= 0s || *time > 1h)
+        return refuse_workload("found " + shown(text) +
+                               ", expected `after` and a duration up to 1h");
+    // The other checks follow owners, totals or names, and cannot do without some of the updates.
+    if (workload.row().lost_update == nullptr || workload.row().operations.back().needs_owner)
+        return refuse_workload("the workload " + workload.row().name +
+                               " cannot allow lost updates");
+    workload.loss_time = *time;
     return {};
 }
 

@@ -1,0 +1,51 @@
+#include "recent_losses.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include <partita/checkers/operation_counts.hpp>
+#include <partita/trials/printed_history.hpp>
+
+namespace partita::detail {
+
+void allow_recent_losses(client_history& history, const trace& log,
+                         const cluster_workload& workload) {
+    constexpr std::int64_t first_own_process = 1'000'000;
+    if (!workload.loss_time) return;
+    std::set<time_point> losses;
+    for (const traced_event& each : log.events()) {
+        if (each.kind == event_kind::crash) losses.insert(each.at);
+    }
+    const auto lines = log.notes<history_line>();
+    const auto precedes_loss = [&](const client_operation& it) {
+        const auto loss = losses.lower_bound(lines.at(it.line - 1).at);
+        return loss != losses.end() &&
+               (it.response_line == 0 ||
+                *loss - lines.at(it.response_line - 1).at <= *workload.loss_time);
+    };
+    std::map<history_value, std::uint64_t> first_doubts;  // by key
+    for (client_operation& each : history) {
+        if (!is_update(each) || each.outcome == response_kind::fail || !precedes_loss(each))
+            continue;
+        first_doubts.emplace(each.key, each.invoked);
+        each.outcome = response_kind::unknown;
+        each.result = {};
+        each.responded = client_operation::never;
+        // Its process has gone on, which one with an unknown outcome cannot.
+        each.process =
+            workload.process_of(workload.client_of(each.process),
+                                first_own_process + static_cast<std::int64_t>(each.line));
+    }
+    // Another replica can show such an update until the one that has lost it becomes the leader.
+    std::set<history_value> read_keys;
+    for (auto each = history.rbegin(); each != history.rend(); ++each) {
+        if (is_update(*each) || each->outcome != response_kind::ok) continue;
+        const bool is_last = read_keys.insert(each->key).second;
+        const auto doubt = first_doubts.find(each->key);
+        const bool may_be_undone = workload.members.size() > 1 && !is_last &&
+                                   doubt != first_doubts.end() && doubt->second < each->responded;
+        if (may_be_undone || precedes_loss(*each)) each->outcome = response_kind::fail;
+    }
+}
+
+}  // namespace partita::detail
