@@ -9,6 +9,7 @@
 #include <partita/faults/thread_site.hpp>
 #include <partita/runtime/thread_site_port.hpp>
 #include <partita/schedules/codec.hpp>
+#include <partita/schedules/site_windows.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
 
@@ -218,6 +219,15 @@ result<site_action> read_event(const deviation& line, site_action action) {
 }  // namespace
 
 result<site_action> parse_action(const deviation& words) {
+    if (has_window(words)) {
+        if (const auto window = window_of(words); !window)
+            return reject(words, window.error().message);
+        if (has_window(without_window(words))) return reject(words, "expected only one 'during'");
+        result<site_action> action = parse_action(without_window(words));
+        if (action && !action->form->takes_window())
+            return reject(words, "expected no 'during' for a site in a thread, or with a wait");
+        return action;
+    }
     site_action action;
     int best_rank = -1;
     for (const auto& [kind, form] : all_site_forms()) {

@@ -100,6 +100,17 @@ void scripted_chooser::start_again(decision_set decisions, std::uint64_t salt) {
     met_.assign(decisions_.size(), false);
     fixed_ = decisions_.size();
     if (salt_) salt_ = salt;
+    index_sites();
+}
+
+void scripted_chooser::index_sites() {
+    for (const decision& each : decisions_) has_decision_.set(each.site.value % site_buckets);
+}
+
+void scripted_chooser::report_times(trial_timeline& out) {
+    decision_times_.resize(decisions_.size());
+    out.site_times = std::move(label_times_);
+    out.deviation_times = std::move(decision_times_);
 }
 
 bool scripted_chooser::is_wanted(const site& point) const {
@@ -114,6 +125,7 @@ void scripted_chooser::record_site(const site& point, std::span<const action_id>
     if (takes_labels_) {
         point.spell(labels_.lines);
         labels_.lines.push_back('\n');
+        if (now_) label_times_.push_back(now_());
     }
     if (words_ != nullptr && !words_->knows(point.id)) words_->add(point.id, point.label());
 }
@@ -126,23 +138,37 @@ action_id scripted_chooser::choose(const site& point, std::span<const action_id>
     if (std::exchange(is_extensible_, false) && !first_question) {
         for (const action_id each : alternatives) offers_.push_back({point.id, each});
     }
-    for (std::size_t index = 0; index < decisions_.size(); ++index) {
-        if (decisions_[index].site != point.id || met_[index]) continue;
-        met_[index] = true;
-        ++met_count_;
-        if (index < fixed_) {
-            std::erase_if(offers_, [&](const decision& each) { return each.site == point.id; });
-        } else {
-            offers_.clear();
-            is_extensible_ = true;
+    if (has_decision_[point.id.value % site_buckets]) {
+        for (std::size_t index = 0; index < decisions_.size(); ++index) {
+            if (decisions_[index].site == point.id && !met_[index]) return meet(index, point);
         }
-        return decisions_[index].action;
     }
-    return {};
+    if (windows_.empty()) return {};
+    const auto index = windows_.take(point.id, point.ordinal, window_clock_());
+    if (!index) return {};
+    fixed_ordinals_[*index] = point.ordinal;
+    return meet(*index, point);
+}
+
+action_id scripted_chooser::meet(std::size_t index, const site& point) {
+    met_[index] = true;
+    ++met_count_;
+    if (now_) {
+        decision_times_.resize(decisions_.size());
+        decision_times_[index] = now_();
+    }
+    if (index < fixed_) {
+        std::erase_if(offers_, [&](const decision& each) { return each.site == point.id; });
+    } else {
+        offers_.clear();
+        is_extensible_ = true;
+    }
+    return decisions_[index].action;
 }
 
 void scripted_chooser::report(trial_report& out) {
     out.met = std::move(met_);
+    out.fixed_ordinals = std::move(fixed_ordinals_);
     out.offers = std::move(offers_);
     out.sites = std::move(labels_);
 }

@@ -135,7 +135,15 @@ class behaviour_meter final : public observer {
         const std::uint64_t label = mix_bits(type + static_cast<std::uint64_t>(event.kind));
         const std::uint64_t shape =
             mix_bits(label ^ mix_bits(state.label ^ mix_bits(causes_.back() ^ event.node.bits())));
-        if (counts_.insert(shape).value++ == 0) shapes_.push_back(shape);
+        if (counts_.insert(shape).value++ == 0) {
+            shapes_.push_back(shape);
+            const std::uint64_t order =
+                mix_bits(label ^ mix_bits(state.label ^ mix_bits(causes_.back())));
+            if (event.kind == event_kind::deliver && counts_.insert(order).fresh)
+                tally_.timeline.lines.push_back({event.node.name(),
+                                                 static_cast<std::uint32_t>(order),
+                                                 event.at.time_since_epoch()});
+        }
         state.label = label;
     }
 

@@ -17,6 +17,12 @@ namespace partita {
 namespace detail {
 namespace {
 
+bool passes_time(const prepared_step& each) {
+    const auto* const request = std::get_if<prepared_command>(&each);
+    return request != nullptr ? request->definition->effect == command_effect::time
+                              : std::holds_alternative<wait_step>(each);
+}
+
 /// Unwinds a script whose trial has its verdict.
 struct trial_decided {};
 
@@ -119,6 +125,18 @@ bool driver::take_written(const prepared_step& each) {
     return has_started || execute(each);
 }
 
+duration driver::schedule_time() {
+    return waited_ + (wait_start_ ? control()->now() - *wait_start_ : duration{0});
+}
+
+void driver::mark_time(bool begins_wait) {
+    if (!times_steps && schedule_.windows.empty()) return;
+    const time_point now = control()->now();
+    if (times_steps) step_times.push_back(now.time_since_epoch());
+    waited_ = std::max(schedule_time(), duration{0});
+    wait_start_ = begins_wait ? std::optional(now) : std::nullopt;
+}
+
 void driver::run() {
     const trial_judge& judge = *schedule_.system.judge;
     guard([&] {
@@ -127,10 +145,12 @@ void driver::run() {
             if (has_ended_steps_) continue;
             if (ended() || !finish_background(false)) return;
             if (marks_steps) output.step_starts.push_back(venue_.trace().size());
+            mark_time(passes_time(schedule_.steps[step_]));
             output.steps_taken = step_ + 1;
             if (!take_written(schedule_.steps[step_])) return;
         }
         const application& app = *schedule_.application;
+        mark_time(true);
         if (app.script) app.script(*this);
         run_epilogue();
         if (!finish_background(true)) return;
@@ -357,6 +377,9 @@ trial_end end_by(event_kind kind, node_id id, std::string_view text) {
 outcome drive(const application& application, const schedule& schedule, venue& target) {
     const auto prepared = detail::prepare(application, schedule);
     if (!prepared) return detail::invalid_outcome(schedule, prepared.error());
+    if (!prepared->windows.empty())
+        return detail::invalid_outcome(
+            schedule, {error_code::bad_input, "a deviation with 'during' needs the simulator"});
     detail::driver driver(*prepared, target, !prepared->decisions.empty());
     driver.run();
     outcome report = std::move(driver.output);

@@ -36,13 +36,17 @@ class driver final : private live_trial {
 
     /// Call if the schedule has been replaced before its first step.
     void read_schedule_again();
+    /// The clock of a time_window. Requires: a simulation.
+    [[nodiscard]] duration schedule_time();
 
     std::string_view command_text;  ///< of the latest command, for its `invoke` event
     /// The driver sets verdict, course and occurrences; the caller sets the rest.
     outcome output;
     /// The verdict that an excuse has replaced in `output`, if any.
     std::optional<trial_end> excused;
-    bool marks_steps = false;  ///< whether to fill trial_course::step_starts
+    bool marks_steps = false;          ///< whether to fill trial_course::step_starts
+    bool times_steps = false;          ///< needs a simulation
+    std::vector<duration> step_times;  ///< see trial_timeline
 
    private:
     /// A command in progress.
@@ -68,6 +72,7 @@ class driver final : private live_trial {
     [[nodiscard]] bool apply_response(const open_command&, std::optional<operation>);
     [[nodiscard]] bool check(std::span<const property>, bool all);
     void count_occurrences();
+    void mark_time(bool begins_wait);
     void set_up();
     void run_epilogue();
     [[nodiscard]] evidence collect_evidence();
@@ -78,6 +83,8 @@ class driver final : private live_trial {
     venue& venue_;
     std::any state_;
     std::size_t step_ = 0;
+    duration waited_{-1};  // before this step
+    std::optional<time_point> wait_start_;
     std::list<prepared_step> scripted_steps_;  // open commands point into this
     std::vector<node_id> crashed_;
     std::vector<node_id> down_;

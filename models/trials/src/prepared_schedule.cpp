@@ -210,7 +210,8 @@ result<prepared_schedule> prepare(const application& application, const schedule
         if (!entry) return refuse(entry.error());
         if (const auto status = resolve_action(output, each.site, *entry); !status)
             return refuse(with_context("deviation '" + to_text(each) + "'", status.error()));
-        if (entry->kind == fault_kind::crash && !crash_sites.insert(each.site.text()).second) {
+        if (entry->kind == fault_kind::crash && !has_window(each) &&
+            !crash_sites.insert(each.site.text()).second) {
             return refuse({error_code::bad_input, "deviation '" + to_text(each) +
                                                       "': the node already crashes at this site"});
         }
@@ -222,6 +223,8 @@ result<prepared_schedule> prepare(const application& application, const schedule
         output.after_others = output.after_others || depends_on_other_node(each);
         output.deviation_kinds.push_back(entry->kind);
         output.decisions.push_back(output.actions.add(*entry, each.site));
+        if (has_window(each))
+            output.windows.add(index, each, std::exchange(output.decisions.back().site, {}));
     }
     return output;
 }

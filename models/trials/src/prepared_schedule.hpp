@@ -43,6 +43,7 @@ struct prepared_schedule {
     std::vector<prepared_step> steps;
     action_table actions;  ///< the actions that `decisions` refers to
     decision_set decisions;
+    site_windows windows;                     ///< of some `decisions`, which have no site
     std::vector<fault_kind> deviation_kinds;  ///< one for each of `decisions`
     std::vector<thread_site> stalls;          ///< the sites of its stalls
     std::vector<site_label> file_patterns;    ///< the sites that have one

@@ -13,8 +13,7 @@ std::optional<std::string> setup_identity(const prepared_schedule& prepared,
     const settings& parameters = prepared.settings;
     const bool has_early_sites =
         parameters.has(first_start_parameter) && parameters.is(first_start_parameter, "on");
-    // A schedule that names requests reads them from the first packet on.
-    if (!prepared.application->prologue || has_early_sites || prepared.names_requests ||
+    if (!prepared.application->prologue || has_early_sites ||
         (contents != wanted::sites && contents != wanted::tally))
         return std::nullopt;
     reference.parameters.erase(std::string(disk_exits_parameter));
@@ -23,8 +22,8 @@ std::optional<std::string> setup_identity(const prepared_schedule& prepared,
     std::string text = to_text(schedule{std::move(reference), {}, {}});
     // These decide which hooks a node gets at its start. It always has those of the other sites.
     const asked_sites sites = asked_sites::of(prepared.decisions, prepared.actions);
-    for (const bool each :
-         {contents == wanted::tally, prepared.after_others, sites.arrivals, sites.locals})
+    for (const bool each : {contents == wanted::tally, prepared.names_requests,
+                            prepared.after_others, sites.arrivals, sites.locals})
         text += each ? '1' : '0';
     std::set<std::string> stalled_nodes;
     for (const thread_site& each : prepared.stalls) stalled_nodes.insert(each.node);

@@ -41,6 +41,8 @@ class trial_attachment {
     [[nodiscard]] virtual bool admits(const read_fault&) = 0;
     /// Called when the faults have decided what survives of an operation in a crash.
     virtual void on_unsynced(node_id, const disk_operation&) = 0;
+    /// Called if the schedule has been replaced before its first step.
+    virtual void read_schedule_again() = 0;
     /// Called when a phase without deviations begins.
     virtual void end_deviations() = 0;
     /// Called once, at the end, with the tally if one was requested. `steps_start` is the time of

@@ -5,6 +5,7 @@
 
 #include <partita/faults/kind.hpp>
 #include <partita/runtime/trial_sharing.hpp>
+#include <partita/sim/world.hpp>
 
 #include "trial_run.hpp"
 
@@ -68,6 +69,39 @@ inline sharing_phase first_sharing_phase(const prepared_schedule& schedule,
     const bool is_usual =
         schedule.decisions.empty() && decisions.empty() && !is_survey(query.contents);
     return is_usual ? sharing_phase::undisturbed : sharing_phase::other;
+}
+
+/// Lets the times count from the first step. Earlier ones become 0, except for sites of a set-up.
+inline void count_from(duration start, bool has_setup, trial_timeline& timeline) {
+    for (auto* const times :
+         {&timeline.site_times, &timeline.step_times, &timeline.deviation_times}) {
+        for (duration& each : *times) each -= has_setup ? start : std::min(each, start);
+    }
+    for (output_mark& each : timeline.lines) each.time -= std::min(each.time, start);
+}
+
+inline result<void> apply_custom(const prepared_schedule& schedule, world& simulation,
+                                 const read_fault& fault) {
+    const custom_fault& definition = *schedule.application->find_custom_fault(fault.name);
+    for (const node_id id : definition.on_node ? fault.nodes() : schedule.nodes) {
+        node* const host = simulation.find(id);
+        if (host == nullptr) continue;
+        if (auto status = definition.strike(*host, fault.arguments.words, fault.ends); !status)
+            return status;
+    }
+    return {};
+}
+
+inline void count_commands(const application& app, outcome& report) {
+    const std::vector<command_definition>& commands = app.commands;
+    report.tally.commands.resize(commands.size());
+    for (const operation& each : report.history) {
+        const auto index = app.find_command(each.command.name) - commands.data();
+        ++report.tally.commands[static_cast<std::size_t>(index)]
+                               [static_cast<std::size_t>(each.response.kind)];
+        if (each.response.kind == response_kind::ok)
+            report.tally.slowest = std::max(report.tally.slowest, each.responded - each.invoked);
+    }
 }
 
 inline decision_set concatenated(const decision_set& first, std::span<const decision> second) {

@@ -90,6 +90,27 @@ void review_failed_rerun(const prepared_schedule& prepared, outcome& report, wor
     report.amendments.merge(amendments);
 }
 
+/// A failure counts only if it remains once the nodes have had all their time after the last lost
+/// or late message. If it does, the shorter trial stands, as stored counterexamples expect.
+void review_hurry(const prepared_schedule& prepared, std::span<const decision> decisions,
+                  trial_query query, const run_options& config, workspace& space, outcome& report) {
+    trial_doubts ignored;
+    query.pause = nullptr;
+    query.outwaits_deviations = true;
+    workspace own;
+    const trial_query plain{.outwaits_deviations = true};
+    if (run_unreviewed(prepared, decisions, plain, {.detail = config.detail}, own, ignored)
+            .verdict == verdict::violated)
+        return;
+    if (config.listener != nullptr) config.listener->discard_events();
+    // A search would otherwise put faults into the added time, and never end.
+    decision_set offers = std::move(report.offers);
+    std::vector<possible_wait> waits = std::move(report.waits);
+    report = run_unreviewed(prepared, decisions, query, config, space, ignored);
+    report.offers = std::move(offers);
+    report.waits = std::move(waits);
+}
+
 }  // namespace
 
 outcome run_trial(const prepared_schedule& prepared, std::span<const decision> decisions,
@@ -97,6 +118,8 @@ outcome run_trial(const prepared_schedule& prepared, std::span<const decision> d
     trial_doubts doubts;
     outcome report = run_unreviewed(prepared, decisions, query, config, space, doubts);
     if (query.task != nullptr) return report;  // only the task's answer counts
+    if (report.verdict == verdict::violated && doubts.is_hurried)
+        review_hurry(prepared, decisions, query, config, space, report);
     const bool has_deviations = !decisions.empty() || !prepared.decisions.empty();
     if (report.verdict == verdict::violated && prepared.application->has_tests &&
         report.violation.value().kind == failed_rerun_kind) {

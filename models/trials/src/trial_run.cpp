@@ -20,6 +20,7 @@
 #include "joining.hpp"
 #include "recording_player.hpp"
 #include "repetition.hpp"
+#include "settle_phase.hpp"
 #include "shared_beginning.hpp"
 #include "trial_attachment.hpp"
 #include "trial_judge.hpp"
@@ -27,18 +28,6 @@
 
 namespace partita::detail {
 namespace {
-
-result<void> apply_custom(const prepared_schedule& schedule, world& simulation,
-                          const read_fault& fault) {
-    const custom_fault& definition = *schedule.application->find_custom_fault(fault.name);
-    for (const node_id id : definition.on_node ? fault.nodes() : schedule.nodes) {
-        node* const host = simulation.find(id);
-        if (host == nullptr) continue;
-        if (auto status = definition.strike(*host, fault.arguments.words, fault.ends); !status)
-            return status;
-    }
-    return {};
-}
 
 /// One trial: a world, its nemesis, and a driver that takes the steps one after the other.
 class trial_run final : private venue, private trial_control {
@@ -74,7 +63,8 @@ class trial_run final : private venue, private trial_control {
           world_(world_configuration(query, config.detail), space),
           chooser_(concatenated(schedule.decisions, decisions), schedule.decisions.size()),
           gate_(chooser_, !schedule.application->prologue, resources_.starting),
-          nemesis_(environment(query), schedule.application->rewrites, schedule.actions) {
+          nemesis_(environment(query), schedule.application->rewrites, schedule.actions),
+          outwaits_deviations_(query.outwaits_deviations) {
         resources_.excuses = excuse_log(schedule.refused);
         resources_.parameters = &schedule.settings;
         if (query.pause != nullptr) resources_.pause_setup = [&] { pause_setup(*query.pause); };
@@ -114,8 +104,11 @@ class trial_run final : private venue, private trial_control {
             const bool varies = query.contents >= wanted::tally;
             chooser_.take_labels(varies ? nullptr : query.words);
             if (varies) chooser_.thin_out(salt_of(schedule));
+            chooser_.take_times([this] { return world_.now().time_since_epoch(); });
+            driver_.times_steps = true;
             sites.add({.messages = true, .nodes = true, .disks = true, .unsynced = true});
         }
+        use_windows();
         if (attachment_) attachment_->connect();
         if (attachment_ && attachment_->has_machines && query.uses_cache)
             beginning_.begin(resources_.cache, first_sharing_phase(schedule, decisions, query));
@@ -161,6 +154,12 @@ class trial_run final : private venue, private trial_control {
         if (meter_) fill_tally(report);
         if (meter_) report.tally.unshared = beginning_.unshared();
         if (attachment_) attachment_->report(report, steps_start_);
+        if (driver_.times_steps) {
+            chooser_.report_times(report.tally.timeline);
+            report.tally.timeline.step_times = std::move(driver_.step_times);
+            count_from(steps_start_.time_since_epoch(), schedule_.application->prologue != nullptr,
+                       report.tally.timeline);
+        }
         report.counters = {world_.trace().size(), world_.now().time_since_epoch()};
         report.virtual_time = report.counters.virtual_time;
         report.overlapping = overlapping_in(report.history);
@@ -182,7 +181,7 @@ class trial_run final : private venue, private trial_control {
     [[nodiscard]] const partita::trace& events() const { return world_.trace(); }
     [[nodiscard]] partita::trace take_trace() { return world_.take_trace(); }
     [[nodiscard]] trial_doubts doubts_about(const violation& problem) const {
-        trial_doubts doubts;
+        trial_doubts doubts{.is_hurried = is_hurried_};
         if (kind_of(problem) == violation_kind::gap) doubts.behind_gap = driver_.excused;
         for (const auto& source : resources_.warnings) {
             for (std::string& each : source()) doubts.warnings.insert(std::move(each));
@@ -297,34 +296,25 @@ class trial_run final : private venue, private trial_control {
         report.tally.acting_kinds = acting_kinds(report);
         // The workload of actors is their commands and all that follows from them.
         report.tally.has_met_workload = report.tally.acting_kinds != 0;
-        const std::vector<command_definition>& commands = schedule_.application->commands;
-        report.tally.commands.resize(commands.size());
-        for (const operation& each : report.history) {
-            const auto index =
-                schedule_.application->find_command(each.command.name) - commands.data();
-            ++report.tally.commands[static_cast<std::size_t>(index)]
-                                   [static_cast<std::size_t>(each.response.kind)];
-            if (each.response.kind == response_kind::ok)
-                report.tally.slowest =
-                    std::max(report.tally.slowest, each.responded - each.invoked);
-        }
+        count_commands(*schedule_.application, report);
     }
 
     void pause_setup(setup_pause& pause) {
         if (!beginning_.can_be_forked() || !pause.on_pause(resources_.has_used_late_seed)) return;
         continued_pause_ = &pause;
         chooser_.start_again(schedule_.decisions, salt_of(schedule_));
+        use_windows();
         driver_.read_schedule_again();
+        if (attachment_) attachment_->read_schedule_again();
+    }
+
+    void use_windows() {
+        chooser_.use_windows(schedule_.windows, [this] { return driver_.schedule_time(); });
     }
 
     void begin_step() {
         only_repeats_ = false;
         if (player_) player_->begin_step();
-    }
-
-    /// Returns `limit`, or in a replay the recorded end of the step.
-    [[nodiscard]] time_point deadline(time_point limit) const {
-        return player_ ? player_->step_end() : limit;
     }
 
     /// Whether the client's node has crashed, which makes the outcome of the command unknown.
@@ -340,21 +330,6 @@ class trial_run final : private venue, private trial_control {
             {event_kind::respond, world_.now(), caller.host_id, {}, nullptr, {}, to_text(answer)});
         caller.record.response = answer;
         caller.answer = std::move(answer);
-    }
-
-    [[nodiscard]] bool has_late_messages() {
-        return !nemesis_.waits().empty() ||
-               (!world_.only_timers_wait() &&
-                std::ranges::any_of(schedule_.nodes, [this](node_id id) {
-                    return !world_.under_way_to(id).empty();
-                }));
-    }
-
-    /// In the future while a packet of a program is delayed. Only an epilogue that has stopped the
-    /// deviations waits for that.
-    [[nodiscard]] time_point end_of_faults() const {
-        const time_point last = nemesis_.last_fault();
-        return gate_.is_open && last > world_.now() ? time_point{} : last;
     }
 
     // ---- trial_control ----
@@ -383,6 +358,7 @@ class trial_run final : private venue, private trial_control {
         if (allowed && !std::exchange(has_begun_steps_, true)) {
             steps_start_ = world_.now();
             setup_work_ = world_.trace().size() + resources_.work;
+            resources_.work_by_machine.clear();
             if (resources_.lab != nullptr) resources_.lab->end_setup(steps_start_);
         }
         if (allowed) beginning_.end_setup();
@@ -514,40 +490,17 @@ class trial_run final : private venue, private trial_control {
 
     void settle() override {
         begin_step();
-        nemesis_.settle();
-        const trial_bounds& bounds = schedule_.application->bounds;
-        if (bounds.repeats_max > duration{0}) repetition_.begin(world_.now());
-        const auto only_repeats = [&] {
-            // Real nodes do not end early, so neither does a replay.
-            return !player_ && bounds.repeats_max > duration{0} &&
-                   world_.now() - repetition_.since() >= bounds.repeats_max &&
-                   world_.only_timers_wait() && !nemesis_.when_quiet();
-        };
-        // Idle time costs nothing, so wait beyond the bound for a late message, even for an hour.
-        constexpr int jumps_max = 16;
-        int jumps = 0;
-        const auto jumps_beyond = [&](time_point limit) {
-            return limit - world_.now() >= bounds.settle_max / 8 && has_late_messages() &&
-                   jumps++ < jumps_max && world_.step();
-        };
-        for (;;) {
-            // A node that restarts late has as much time as the others had.
-            const time_point start = std::max(world_.now(), end_of_faults());
-            const time_point half = deadline(later(start, bounds.settle_max / 2));
-            only_repeats_ = world_.run_until(only_repeats, half);
-            if (only_repeats_ || world_.end()) return;
-            if (!player_) {
-                if (world_.is_idle()) return;
-                if (jumps_beyond(half)) continue;
-                // With heartbeats the world is never idle, so end the waits for quiescence.
-                nemesis_.waits().allow(false);
-                nemesis_.waits().end_all();
-                (void)nemesis_.restart_oldest();
-            }
-            only_repeats_ =
-                world_.run_until(only_repeats, deadline(later(start, bounds.settle_max)));
-            if (only_repeats_ || world_.end() || end_of_faults() <= start) return;
-        }
+        settle_phase phase{.schedule = schedule_,
+                           .world = world_,
+                           .nemesis = nemesis_,
+                           .repeats = repetition_,
+                           .chooser = chooser_,
+                           .gate = gate_,
+                           .outwaits_deviations = outwaits_deviations_};
+        if (player_) phase.recorded_end = player_->step_end();
+        phase.run();
+        only_repeats_ = phase.only_repeats;
+        is_hurried_ = is_hurried_ || phase.is_hurried();
     }
 
     const prepared_schedule& schedule_;
@@ -565,6 +518,8 @@ class trial_run final : private venue, private trial_control {
     scripted_chooser chooser_;
     gated_chooser gate_;
     partita::nemesis nemesis_;
+    bool outwaits_deviations_;
+    bool is_hurried_ = false;
     time_point steps_start_{};
     time_point last_fault_step_{};
     fault_tracker fault_tracker_;

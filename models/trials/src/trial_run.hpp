@@ -28,7 +28,8 @@ struct trial_query {
     race_log* races = nullptr;     ///< memory for trials that offer waits
     setup_pause* pause = nullptr;  ///< may replace the prepared schedule, in its place
     undisturbed_cache* undisturbed = nullptr;
-    side_task* task = nullptr;  ///< makes it a side trial
+    side_task* task = nullptr;         ///< makes it a side trial
+    bool outwaits_deviations = false;  ///< see trial_doubts::is_hurried
 };
 
 /// The bounds of an application are for up to 16 nodes, and grow with their number.
@@ -49,6 +50,9 @@ struct trial_doubts {
     std::optional<trial_end> behind_gap{};
     std::set<std::string> warnings{};  ///< see trial_resources::warnings
     std::set<std::string> refusals{};  ///< see trial_resources::refusals; also if the trial holds
+    /// A deviation has taken a part of the time to settle, and the nodes were still busy at its
+    /// end.
+    bool is_hurried = false;
 };
 
 /// One run of a trial. Another follows if the cache has failed, or with the amendment.

@@ -203,6 +203,8 @@ struct site_form {
     [[nodiscard]] bool waits() const {
         return place == site_place::arriving || place == site_place::local;
     }
+    /// Whether its deviations may have a time_window.
+    [[nodiscard]] bool takes_window() const { return !waits() && place < site_place::thread; }
 };
 
 /// The inputs for drawing a random fault.

@@ -96,6 +96,10 @@ class program_attachment final : public trial_attachment {
         if (records_) records_->on_unsynced(id, operation);
     }
 
+    void read_schedule_again() override {
+        if (requests_) requests_->replace_patterns(parts_.schedule.file_patterns);
+    }
+
     void end_deviations() override {
         if (requests_) requests_->end_omissions();
     }
@@ -126,6 +130,7 @@ class program_attachment final : public trial_attachment {
         // A program's start alone has many sites of each kind.
         constexpr std::uint64_t listed_sites = 512;
         parts_.resources.lab = &lab_;
+        parts_.resources.forgive_events = [this] { parts_.world.restart_event_count(); };
         gated_chooser& gate = parts_.gate;
         threads_.emplace(parts_.schedule.stalls,
                          survey_for(parts_.schedule, parts_.decisions, parts_.query),
@@ -166,7 +171,7 @@ class program_attachment final : public trial_attachment {
 
     void add_to_tally(outcome& result, time_point steps_start) {
         trial_tally& tally = result.tally;
-        if (timeline_) tally.timeline = timeline_->take(steps_start, app_.prologue != nullptr);
+        if (timeline_) tally.timeline = timeline_->take(steps_start);
         for (const auto& [name, time] : parts_.resources.test_starts)
             tally.timeline.tests.push_back({name, time - steps_start});
         // Without a set-up, the boot of the machines is what trials share.
@@ -181,6 +186,9 @@ class program_attachment final : public trial_attachment {
         if (const auto before = parts_.resources.work_before_examination)
             tally.examination_work = parts_.world.trace().size() + parts_.resources.work - *before;
         for (const node_id each : parts_.resources.examined) tally.examined.push_back(each.name());
+        for (const auto& [id, work] : parts_.resources.work_by_machine) {
+            if (std::ranges::count(parts_.schedule.nodes, id) == 0) tally.client_work += work;
+        }
         if (code_) tally.code = code_->take();
         if (threads_ && is_survey(contents_)) tally.places = threads_->survey();
         if (tally.has_met_workload && faults_ && app_.workload_time) {

@@ -40,14 +40,17 @@ void program_lab::halt(const std::vector<node_id>& nodes, duration time) {
 undisturbed_facts program_lab::undisturbed(const undisturbed_plan& plan) {
     constexpr std::size_t entries_max = 256;
     // A search varies these from trial to trial, or they matter only after a fault.
-    constexpr std::array<std::string_view, 8> ignored{"seed",
-                                                      "latency",
-                                                      "start-bytes",
-                                                      late_seed_parameter,
-                                                      disk_exits_parameter,
-                                                      first_start_parameter,
-                                                      setup_sync_parameter,
-                                                      no_excuse_parameter};
+    constexpr std::array<std::string_view, 11> ignored{"seed",
+                                                       "latency",
+                                                       "start-bytes",
+                                                       late_seed_parameter,
+                                                       disk_exits_parameter,
+                                                       first_start_parameter,
+                                                       setup_sync_parameter,
+                                                       aged_updates_parameter,
+                                                       aged_minutes_parameter,
+                                                       adapter_start_parameter,
+                                                       no_excuse_parameter};
     PARTITA_ASSERT(task == nullptr || task->skip);
     const application& app = *parts_.schedule.application;
     application_reference reference = parts_.schedule.source->application;

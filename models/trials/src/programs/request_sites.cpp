@@ -22,8 +22,16 @@ class request_site final : public site {
 
 event_id request_sites::record(const trace_event& event) {
     if (event.kind == event_kind::send) requests_.add(*event.message);
-    if (event.kind == event_kind::disk) files_.add(event.node, event.text);
+    if (event.kind == event_kind::disk) {
+        files_.add(event.node, event.text);
+        if (file_site_ == site_id{}) early_operations_.emplace_back(event.node, event.text);
+    }
     return listener_ == nullptr ? event_id{} : listener_->record(event);
+}
+
+void request_sites::replace_patterns(std::span<const site_label> patterns) {
+    files_ = pattern_labels(patterns);
+    for (const auto& [node, operation] : early_operations_) files_.add(node, operation);
 }
 
 action_id request_sites::choose_by_pattern(const site& point) {

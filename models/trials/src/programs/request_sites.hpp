@@ -26,6 +26,9 @@ class request_sites final : public chooser, public observer {
     /// Lets TCP deliver the requests that `omit` has lost so far.
     void end_omissions() { omitted_.clear(); }
 
+    /// They also count the earlier operations. Requires: no site has been asked.
+    void replace_patterns(std::span<const site_label>);
+
     chooser* inner = nullptr;
 
    private:
@@ -33,6 +36,7 @@ class request_sites final : public chooser, public observer {
 
     packet_requests requests_;
     pattern_labels files_;
+    std::vector<std::pair<node_id, std::string>> early_operations_;  // before the first site
     observer* listener_;
     site_id file_site_;                // whose patterns have all been answered
     site_id packet_site_;              // whose own answers have all been given

@@ -10,9 +10,7 @@ action_id timeline_recorder::choose(const site& point, std::span<const action_id
     const std::size_t old_bytes = next_.labels().lines.size();
     const action_id answer = next_.choose(point, alternatives);
     const std::string_view new_line = std::string_view(next_.labels().lines).substr(old_bytes);
-    if (new_line.empty()) return answer;
-    timeline_.site_times.push_back(world_.now().time_since_epoch());
-    if (traffic_ == nullptr) return answer;
+    if (new_line.empty() || traffic_ == nullptr) return answer;
     timeline_.traffic.push_back(traffic_->at(site_parts(*label_list::iterator(new_line))));
     if (work_before_requests_ == 0 && timeline_.traffic.back().request != 0)
         work_before_requests_ = world_.trace().size() + resources_.work;
@@ -36,10 +34,8 @@ void timeline_recorder::on_children(node_id id, bool has_children) {
         timeline_.children.push_back({id.name(), has_children, world_.now().time_since_epoch()});
 }
 
-trial_timeline timeline_recorder::take(time_point start, bool has_setup) {
+trial_timeline timeline_recorder::take(time_point start) {
     const duration offset = start.time_since_epoch();
-    for (duration& time : timeline_.site_times) time -= has_setup ? offset : std::min(time, offset);
-    for (output_mark& line : timeline_.lines) line.time -= std::min(line.time, offset);
     for (children_mark& mark : timeline_.children) mark.time -= offset;
     if (traffic_ != nullptr) timeline_.request_names = traffic_->request_names();
     return std::move(timeline_);

@@ -10,7 +10,7 @@
 
 namespace partita::detail {
 
-/// Records when the sites of a trial are reached and when its programs print. It passes all sites
+/// Records what the packets of a trial carry, and when its programs print. It passes all sites
 /// on.
 class timeline_recorder final : public chooser, public output_observer {
    public:
@@ -26,9 +26,8 @@ class timeline_recorder final : public chooser, public output_observer {
     /// The part of trial_report::work that has preceded the first request. 0 if there was none.
     [[nodiscard]] std::uint64_t work_before_requests() const { return work_before_requests_; }
 
-    /// Call once. Times count from `start`, and earlier ones become 0, except those of sites
-    /// in a set-up.
-    [[nodiscard]] trial_timeline take(time_point start, bool has_setup);
+    /// Call once. The marks of children count from `start`; see count_from() for the others.
+    [[nodiscard]] trial_timeline take(time_point start);
 
    private:
     scripted_chooser& next_;

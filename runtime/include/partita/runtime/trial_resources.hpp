@@ -72,7 +72,8 @@ struct trial_resources {
     std::shared_ptr<call_log> calls{};  ///< set by the first machine that logs its calls
     /// The names of existing tests, and when each began. See trial_timeline::tests.
     std::vector<std::pair<std::string, time_point>> test_starts{};
-    std::map<node_id, std::uint64_t> system_calls{};  ///< by machine
+    std::map<node_id, std::uint64_t> system_calls{};     ///< by machine
+    std::map<node_id, std::uint64_t> work_by_machine{};  ///< since the end of the set-up
 };
 
 }  // namespace partita

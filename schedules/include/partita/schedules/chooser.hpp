@@ -1,7 +1,10 @@
 #pragma once
 
+#include <bitset>
+#include <chrono>
 #include <compare>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <span>
@@ -13,6 +16,7 @@
 #include <partita/schedules/label_list.hpp>
 #include <partita/schedules/schedule.hpp>
 #include <partita/schedules/site.hpp>
+#include <partita/schedules/site_windows.hpp>
 #include <partita/text/digest_table.hpp>
 
 namespace partita {
@@ -141,6 +145,7 @@ class vocabulary {
 };
 
 struct trial_report;
+struct trial_timeline;
 
 /// Answers with the decisions of one schedule, each when its site is first reached. Records the
 /// offered decisions for a search, and the site labels for a replay.
@@ -149,7 +154,9 @@ class scripted_chooser final : public chooser {
     /// The first `fixed` decisions belong to the base schedule, not to the search. Their sites are
     /// not offered.
     explicit scripted_chooser(decision_set decisions, std::size_t fixed = 0)
-        : decisions_(std::move(decisions)), met_(decisions_.size(), false), fixed_(fixed) {}
+        : decisions_(std::move(decisions)), met_(decisions_.size(), false), fixed_(fixed) {
+        index_sites();
+    }
     /// Records offers and adds their site labels to `words`, which must outlive this.
     void take_offers(vocabulary& words) { words_ = &words; }
     /// Records the labels of all sites, and adds them to `words` unless it is null.
@@ -157,6 +164,15 @@ class scripted_chooser final : public chooser {
         takes_labels_ = true;
         words_ = words;
     }
+    /// Records when each listed site and each decision is met, by this clock.
+    void take_times(std::function<std::chrono::nanoseconds()> now) { now_ = std::move(now); }
+    /// These decisions find their sites by that clock. It returns a negative time during a set-up.
+    void use_windows(site_windows windows, std::function<std::chrono::nanoseconds()> clock) {
+        windows_ = std::move(windows);
+        window_clock_ = std::move(clock);
+    }
+    /// Moves the recorded times into `out`.
+    void report_times(trial_timeline& out);
     /// Samples recurring sites such as heartbeats: keeps the first `count` of each, then a
     /// decreasing fraction selected by `salt`.
     void thin_out(std::uint64_t salt, std::uint64_t count = 8) {
@@ -179,6 +195,10 @@ class scripted_chooser final : public chooser {
     void report(trial_report& out);
 
    private:
+    static constexpr std::size_t site_buckets = 4'096;
+
+    void index_sites();
+    [[nodiscard]] action_id meet(std::size_t index, const site&);
     [[nodiscard]] bool is_wanted(const site&) const;
     void record_site(const site&, std::span<const action_id> alternatives);
 
@@ -194,6 +214,13 @@ class scripted_chooser final : public chooser {
     bool is_extensible_ = false;  // the last answer was a decision of the search
     decision_set offers_;         // after the last decision that was met, or all
     label_list labels_;
+    std::bitset<site_buckets> has_decision_;  // by a part of the id, so most sites need no search
+    std::function<std::chrono::nanoseconds()> now_;
+    std::vector<std::chrono::nanoseconds> label_times_;
+    std::vector<std::chrono::nanoseconds> decision_times_;
+    site_windows windows_;
+    std::function<std::chrono::nanoseconds()> window_clock_;
+    std::map<std::uint64_t, std::uint64_t> fixed_ordinals_;
 };
 
 }  // namespace partita

@@ -92,7 +92,8 @@ struct place_visits {
     bool has_more = false;  ///< later visits were not counted
 };
 
-/// One of the first lines that a program has printed with some wording.
+/// One of the first lines that a program has printed with some wording. For actors, it is the
+/// first time that two sorts of event have followed each other.
 struct output_mark {
     std::string node;
     std::uint32_t wording = 0;  ///< a digest of its words, without numbers and names
@@ -122,7 +123,7 @@ struct test_mark {
     std::chrono::nanoseconds time{0};
 };
 
-/// When things happened in a trial of programs. Times count from the beginning of the first step.
+/// When things happened in a trial. Times count from the beginning of the first step.
 struct trial_timeline {
     std::vector<std::chrono::nanoseconds> site_times;  ///< of trial_report::sites
     std::vector<output_mark> lines;
@@ -132,6 +133,10 @@ struct trial_timeline {
     std::map<std::uint32_t, std::string> request_names{};
     std::vector<children_mark> children{};
     std::vector<test_mark> tests{};  ///< of their first run, if each can run alone
+    /// When each step began, and then when the last had ended.
+    std::vector<std::chrono::nanoseconds> step_times{};
+    /// Of trial_report::met. The time of a deviation that was not met means nothing.
+    std::vector<std::chrono::nanoseconds> deviation_times{};
 };
 
 /// The code of one executable or library that programs have entered.
@@ -205,6 +210,7 @@ struct trial_tally {
     std::uint64_t examination_work =
         0;  ///< the part of trial_report::work from the step `examine` on
     std::vector<std::string> examined{};  ///< see supervised_resources
+    std::uint64_t client_work = 0;  ///< the part of the work after the set-up that no server does
 };
 
 /// The count of an effect in a trial_tally or an explore_outcome. Those that have no enumerator
@@ -282,6 +288,8 @@ struct trial_report {
     std::uint64_t output_hash = 0;
     /// A limit of real time has ended the trial, so a faster computer may give another result.
     bool is_timed_out = false;
+    /// By the index of a deviation that has a time_window: the ordinal of the site that it has met.
+    std::map<std::uint64_t, std::uint64_t> fixed_ordinals{};
 };
 
 /// Whether two trials of one schedule had the same trace and the same output.

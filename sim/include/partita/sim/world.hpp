@@ -115,6 +115,8 @@ class world final : private clock_port,
     /// Set when user code fails or a bound is reached. No events run afterwards.
     [[nodiscard]] const std::optional<world_end>& end() const { return end_; }
     [[nodiscard]] std::uint64_t events_handled() const { return handled_; }
+    /// The events so far no longer count towards world_options::events_max.
+    void restart_event_count() { handled_ = 0; }
 
     /// Handles the next event. False when there is none, or the world has ended.
     bool step();

@@ -428,7 +428,7 @@ class process_actor::session final : public machine_port,
         const protocol::record next = watched_ ? watched_->receive() : process_->receive();
         trial_resources* const resources = node_->resources();
         if (protocol::is_of_coverage(next) || resources == nullptr) return next;
-        detail::count_work(next, *resources);
+        detail::count_work(next, node_->id(), *resources);
         if (!next.is<protocol::idle>()) return next;
         const auto state = next.as<protocol::idle>();
         resources->system_calls[node_->id()] += state.calls;

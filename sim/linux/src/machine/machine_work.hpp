@@ -9,13 +9,15 @@
 /// How much of trial_report::work a machine causes.
 namespace partita::detail {
 
-inline void count_work(const protocol::record& next, trial_resources& resources) {
+inline void count_work(const protocol::record& next, node_id machine, trial_resources& resources) {
     constexpr std::uint64_t record_work = 16;
     // A program that opens a file of the real machine usually loads code.
     constexpr std::uint64_t file_work = 256;
-    resources.work += next.is<protocol::input_used>() ? file_work : record_work;
+    std::uint64_t work = next.is<protocol::input_used>() ? file_work : record_work;
+    if (next.is<protocol::idle>()) work += next.as<protocol::idle>().calls;
+    resources.work += work;
+    resources.work_by_machine[machine] += work;
     if (!next.is<protocol::idle>()) return;
-    resources.work += next.as<protocol::idle>().calls;
     resources.wakeups += next.as<protocol::idle>().wakeups;
     if (next.as<protocol::idle>().uses_chance != 0) resources.uses_chance = true;
 }

@@ -89,13 +89,14 @@ PARTITA_MESSAGE(output_mark, node, wording, time)
 PARTITA_MESSAGE(site_traffic, request, connection, protocol, begins_request, begins_reply)
 PARTITA_MESSAGE(children_mark, node, has_children, time)
 PARTITA_MESSAGE(test_mark, name, time)
-PARTITA_MESSAGE(trial_timeline, site_times, lines, traffic, request_names, children, tests)
+PARTITA_MESSAGE(trial_timeline, site_times, lines, traffic, request_names, children, tests,
+                step_times, deviation_times)
 PARTITA_MESSAGE(entered_code, file, addresses)
 PARTITA_MESSAGE(trial_tally, behaviours, effects, commands, slowest, time, clients, events, kinds,
                 crashed_after, waited_for, operations, places, timeline, initiator, acting_kinds,
                 has_met_workload, later_effects, code, unshared, start_work, wakeups,
                 has_acknowledged, setup_work, longest_outage, operated, longest_timer, uses_chance,
-                examination_work, examined)
+                examination_work, examined, client_work)
 PARTITA_MESSAGE(label_list, lines)
 PARTITA_MESSAGE(action_id, value)
 PARTITA_MESSAGE(decision, site, action)
@@ -104,7 +105,8 @@ PARTITA_MESSAGE(assertion_status, name, location, is_always, must_be_reached, is
                 was_true, score, time)
 PARTITA_MESSAGE(trial_report, verdict, violation, trace_hash, met, offers, lost, sites, occurred,
                 tally, virtual_time, overlapping, vain, waits, contested, commuting, unobservable,
-                named_holds, amendments, work, assertions, excuses, output_hash, is_timed_out)
+                named_holds, amendments, work, assertions, excuses, output_hash, is_timed_out,
+                fixed_ordinals)
 PARTITA_MESSAGE(operation, command, invoked, responded, response, invoked_position,
                 responded_position, step, shown)
 PARTITA_MESSAGE(counters, events, virtual_time)

@@ -19,6 +19,15 @@ struct work_burst {
     duration time{0};
     duration span{0};  ///< in which they begin
     std::uint32_t calls = 0;
+    std::vector<std::string> avoided{};       ///< servers that are down
+    std::optional<std::uint64_t> size_max{};  ///< of their values; nothing: any usual size
+    std::optional<std::uint64_t> keys_max{};  ///< that several updates share; the same
+    /// Whether the calls read what the latest updates have written, if the workload has such reads.
+    bool reads_back = false;
+    bool only_updates = false;  ///< unless it reads back
+    /// One for each server. After a power loss, the first call of each client may only find that
+    /// its connection is broken.
+    bool has_few_clients = false;
 };
 
 struct timed_command {
@@ -63,6 +72,8 @@ struct cluster_offer {
         draw_updates{};
     /// Such steps, in which no update replaces data if the workload allows that. Null likewise.
     std::function<std::vector<step>(std::vector<step>)> without_overwrites{};
+
+    bool has_adapters = false;  ///< each client starts one
 
     [[nodiscard]] bool is_replicated() const { return draw_calls && servers.size() > 1; }
     [[nodiscard]] bool expects_full_stops() const { return is_replicated() || has_cold_start; }

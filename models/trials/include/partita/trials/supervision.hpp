@@ -27,6 +27,11 @@ inline constexpr std::string_view setup_sync_parameter = "setup-sync";
 inline constexpr std::string_view delay_max_parameter = "delay-max";
 /// Any value but 0 changes the random bytes that programs get after the set-up.
 inline constexpr std::string_view late_seed_parameter = "late-seed";
+/// How many updates and how many minutes the set-up ends with; see docs/phases.md.
+inline constexpr std::string_view aged_updates_parameter = "aged-updates";
+inline constexpr std::string_view aged_minutes_parameter = "aged-minutes";
+/// With `early`, the adapters of a generated workload start within the set-up.
+inline constexpr std::string_view adapter_start_parameter = "adapter-start";
 
 /// The tests that fail in their second run even without a fault. A trial without faults sets it.
 inline constexpr std::string_view single_use_parameter = "single-use";
@@ -95,6 +100,8 @@ struct supervised_resources : trial_resources {
     const settings* parameters = nullptr;
     /// Call between two steps, just before the end of the set-up. May be empty; see setup_pause.
     std::function<void()> pause_setup{};
+    /// The events so far no longer count towards the bound of the trial.
+    std::function<void()> forgive_events{};
     bool has_used_late_seed = false;  ///< a machine has read that parameter
 
     trial_lab* lab = nullptr;
