@@ -31,7 +31,7 @@ bool is_about(const application& app, const stored_schedule& entry) {
 /// Searches vary some parameters, and others only change what is printed.
 bool has_parameters_of(const application& app, const schedule& base, const schedule& entry) {
     using namespace partita::detail;
-    constexpr std::array<std::string_view, 15> incidental{processors_parameter,
+    constexpr std::array<std::string_view, 18> incidental{processors_parameter,
                                                           dump_parameter,
                                                           start_parameter,
                                                           "loop-sites",
@@ -45,6 +45,9 @@ bool has_parameters_of(const application& app, const schedule& base, const sched
                                                           first_start_parameter,
                                                           late_seed_parameter,
                                                           setup_sync_parameter,
+                                                          aged_updates_parameter,
+                                                          aged_minutes_parameter,
+                                                          adapter_start_parameter,
                                                           delay_max_parameter};
     const auto stored = settings_of(app, entry.application);
     const settings current = value_or_throw(settings_of(app, base.application));

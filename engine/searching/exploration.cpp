@@ -5,6 +5,7 @@
 
 #include <engine/searching/acting_faults.hpp>
 #include <partita/schedules/excuses.hpp>
+#include <partita/trials/supervision.hpp>
 #include <partita/trials/violation_kinds.hpp>
 #include <partita/workers/interruptions.hpp>
 
@@ -150,6 +151,10 @@ bool has_outrun_others(const cut_trial& trial) {
     constexpr double factor = 10;
     constexpr seconds real_time_min(0.5);  // a busy computer can hold any trial up for a moment
     if (trial.earlier_real_time == duration{0}) return false;
+    // An ageing may take a quarter of the search.
+    const std::string age(partita::detail::aged_minutes_parameter);
+    if (trial.schedule.application.parameters.contains(age) && fault_count(trial.schedule) == 0)
+        return false;
     seconds waits{0};
     for (const step& each : trial.schedule.steps) {
         if (const auto* const wait = std::get_if<wait_step>(&each)) waits += wait->duration;

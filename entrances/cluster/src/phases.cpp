@@ -13,6 +13,7 @@
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/violation_kinds.hpp>
 
+#include "ageing.hpp"
 #include "cluster_control.hpp"
 #include "containers/declared_ports.hpp"
 #include "containers/start_order.hpp"
@@ -235,6 +236,12 @@ void run_setup(live_trial& trial, const cluster_layout& cluster, const settings&
     const std::vector<node_id> servers = cluster.nodes_with(host_role::server);
     if (!cluster.has_clients() && resources_of(trial, cluster).finished.size() == servers.size())
         throw bound_reached{"nothing to test: each server has exited with 0 during the set-up"};
+    age_system(trial, cluster, parameters);
+    if (cluster.workload && cluster.workload->has_client_adapters() &&
+        parameters.is(adapter_start_parameter, "early")) {
+        request<start_adapters>(trial, {cluster.workload->host.node});
+        trial.take("wait 1ms");  // they run until they wait for something
+    }
     if (const auto& pause = resources_of(trial, cluster).pause_setup) pause();
     request<sync_files>(trial, servers);
     trial.take("wait 1ms");  // lets the actors handle the request

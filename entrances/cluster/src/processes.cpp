@@ -23,6 +23,7 @@
 #include <partita/trials/supervision.hpp>
 #include <partita/trials/test_parameters.hpp>
 
+#include "ageing.hpp"
 #include "client_progress.hpp"
 #include "cluster_actor.hpp"
 #include "cluster_control.hpp"
@@ -79,6 +80,10 @@ result<void> check_cluster(const cluster_file& file, const settings& parameters)
                                                shown(parameters.value(late_seed_parameter)) +
                                                ", expected a number");
     }
+    if (auto status =
+            file.is_one_program() ? result<void>{} : check_age(file.usual_layout(), parameters);
+        !status)
+        return status;
     if (auto status = check_program_settings(parameters); !status) return status;
     if (file.is_one_program() && parameters.is("command", "none"))
         return fail(error_code::bad_input,
@@ -304,6 +309,26 @@ std::map<std::string, std::string> image_surroundings(const cluster_layout& clus
 }
 
 /// The parts that the application has even without a file, in which case `file` is empty.
+std::vector<parameter> setup_parameters() {
+    return {{std::string(first_start_parameter),
+             "off",
+             "allow deviations in the first start of each server, within the set-up",
+             {"off", "on"}},
+            {std::string(setup_sync_parameter),
+             "on",
+             "sync the files that the servers have written at the end of the set-up",
+             {"off", "on"}},
+            {std::string(late_seed_parameter), "0",
+             "changes the random bytes that programs get after the set-up"},
+            {std::string(aged_updates_parameter), "0",
+             "updates of the generated workload at the end of the set-up"},
+            {std::string(aged_minutes_parameter), "0", "time that passes at the end of the set-up"},
+            {std::string(adapter_start_parameter),
+             "late",
+             "early: in the set-up, and not at the first call",
+             {"early", "late"}}};
+}
+
 application cluster_application(const shared_file& file) {
     const cluster_layout& cluster = file->usual_layout();
     constexpr std::size_t logged_bytes_max = 1'000;
@@ -323,17 +348,8 @@ application cluster_application(const shared_file& file) {
                       {std::string(disk_exits_parameter),
                        "fail",
                        "restart: a server may exit or need a restart after a disk error",
-                       {"fail", "restart"}},
-                      {std::string(first_start_parameter),
-                       "off",
-                       "allow deviations in the first start of each server, within the set-up",
-                       {"off", "on"}},
-                      {std::string(setup_sync_parameter),
-                       "on",
-                       "sync the files that the servers have written at the end of the set-up",
-                       {"off", "on"}},
-                      {std::string(late_seed_parameter), "0",
-                       "changes the random bytes that programs get after the set-up"}})
+                       {"fail", "restart"}}})
+            .options(setup_parameters())
             .command({.usage = "sleep SECONDS",
                       .about = "lets the clients work",
                       .run = pass_time,
@@ -489,8 +505,7 @@ application single_program() {
     app.translate = nullptr;
     std::erase_if(app.parameters, [](const parameter& it) {
         return it.name == "cluster" || it.name == detail::disk_exits_parameter ||
-               it.name == detail::first_start_parameter ||
-               it.name == detail::setup_sync_parameter || it.name == detail::late_seed_parameter;
+               std::ranges::count(detail::setup_parameters(), it.name, &parameter::name) != 0;
     });
     app.parameters.insert(
         app.parameters.end(),

@@ -83,6 +83,13 @@ class step_writer {
         }
     }
 
+    void skip_values(std::uint64_t count) { last_unique_ += count; }
+
+    /// The next call reads a key that has been updated, the latest one for a `rank` of 0.
+    void read_back(std::size_t rank) {
+        if (!latest_keys_.empty()) next_key_ = latest_keys_[rank % latest_keys_.size()];
+    }
+
     /// Later calls name only this many keys.
     void limit_keys(std::uint64_t count) { keys_max_ = count; }
 
@@ -95,14 +102,18 @@ class step_writer {
     /// `server` is an index of repertoire::servers. `is_enabled`: the call gets the first argument
     /// of the last update; see operation::enabled_by.
     void add(call request, std::size_t server, duration gap, bool is_enabled = false) {
-        if (!request.operation->is_update && !can_afford_read())
+        if (!request.operation->is_update && !next_key_ && !can_afford_read())
             request.operation = &offer_.workload->operations.front();
         // A workload without an update would show nothing, so its first transaction must write.
         draw_arguments_of(request, random_, !has_update_);
         has_update_ = has_update_ || is_update(request);
         if (const auto key = key_of(request))
             request.arguments.front() = std::to_string(*key % keys_max_);
-        if (single_keys_percent_) vary_target(request);
+        if (const auto key = std::exchange(next_key_, std::nullopt); key && key_of(request)) {
+            request.arguments.front() = std::to_string(*key);
+        } else if (single_keys_percent_) {
+            vary_target(request);
+        }
         count_update(request);
         if (is_enabled && !request.arguments.empty())
             request.arguments.front() = last_update_.arguments.at(0);
@@ -130,7 +141,13 @@ class step_writer {
     void count_update(const call& request) {
         if (!is_update(request)) return;
         ++updates_;
-        if (const auto key = key_of(request)) ++updates_by_key_[*key];
+        const auto key = key_of(request);
+        if (!key) return;
+        constexpr std::size_t latest_keys_max = 16;
+        ++updates_by_key_[*key];
+        std::erase(latest_keys_, *key);
+        latest_keys_.insert(latest_keys_.begin(), *key);
+        if (latest_keys_.size() > latest_keys_max) latest_keys_.pop_back();
     }
 
     void vary_target(call& request) {
@@ -168,6 +185,8 @@ class step_writer {
     std::uint64_t last_single_key_ = 0;
     std::uint64_t updates_ = 0;
     std::map<std::uint64_t, std::uint64_t> updates_by_key_;
+    std::vector<std::uint64_t> latest_keys_;
+    std::optional<std::uint64_t> next_key_;
     std::uint32_t owner_ = 0;  // the client that holds a lock, if no calls overlap or fail
     bool has_update_ = false;
 };
@@ -278,19 +297,43 @@ std::vector<step> draw_steps(const repertoire& offer, random_source& random, std
     return steps.take();
 }
 
-std::vector<timed_command> draw_bursts(const repertoire& offer, const std::vector<step>& earlier,
-                                       const std::vector<work_burst>& bursts,
-                                       random_source& random) {
+std::uint32_t clients_of_bursts(const repertoire& offer) {
     constexpr std::uint64_t clients_per_server = 2;
     // The cost of checking a history grows quickly with its concurrency.
     constexpr std::uint64_t added_clients_max = 8;
+    const auto wanted = static_cast<std::uint32_t>(std::clamp(
+        clients_per_server * offer.servers.size(), clients_per_server, added_clients_max));
+    return offer.may_add_clients ? std::max(offer.clients, wanted) : offer.clients;
+}
+
+std::vector<call> ageing_calls(const repertoire& offer, std::uint64_t count) {
+    constexpr std::uint64_t first_value = 1'000'000;
+    constexpr std::uint64_t size_max = 16'000;
+    std::vector<const operation*> mix = usual_mix(offer);
+    std::erase_if(mix, [](const operation* it) { return !it->is_update; });
+    random_source random(0);
+    step_writer steps(offer, random);
+    steps.skip_values(first_value);
+    // A read of data that only grows would have to carry all those bytes.
+    const std::uint64_t size = offer.workload->only_grows ? 0 : std::min(offer.size_max, size_max);
+    std::vector<call> calls;
+    for (std::uint64_t index = 0; index < count; ++index) {
+        steps.add({.operation = mix.at(index % mix.size()), .size = random.below(size + 1)}, 0,
+                  0ms);
+        calls.push_back(
+            parse_call(*offer.workload, std::get<command>(steps.take().front()).arguments).value());
+    }
+    return calls;
+}
+
+std::vector<timed_command> draw_bursts(const repertoire& offer, const std::vector<step>& earlier,
+                                       const std::vector<work_burst>& bursts,
+                                       random_source& random) {
     // There are few such trials, so most have all functions.
     const std::vector<const operation*> mix =
         random.chance(1, 4) ? draw_mix(offer, random) : usual_mix(offer);
     const std::uint64_t servers = std::max<std::size_t>(offer.servers.size(), 1);
-    const std::uint64_t wanted = std::min(clients_per_server * servers, added_clients_max);
-    std::vector<std::uint32_t> clients(
-        offer.may_add_clients ? std::max<std::uint64_t>(offer.clients, wanted) : offer.clients);
+    std::vector<std::uint32_t> clients(clients_of_bursts(offer));
     std::iota(clients.begin(), clients.end(), 1);
     // A client that goes from server to server spends most of a fault waiting for the faulty one.
     const bool keeps_server = clients.size() >= servers && random.chance(3, 4);
@@ -301,22 +344,41 @@ std::vector<timed_command> draw_bursts(const repertoire& offer, const std::vecto
     steps.follow(earlier);
     steps.vary_targets(draw_single_keys_percent(offer, random));
     steps.limit_keys(sample(weighted({{2, 1}, {2, 2}, {1, 4}, {1, UINT64_MAX}}), random));
-    std::vector<std::pair<duration, std::uint32_t>> starts;
+    std::vector<std::tuple<duration, std::uint32_t, const work_burst*>> starts;
     for (const work_burst& each : bursts) {
         random.shuffle(clients);
+        std::vector<std::uint32_t> own = clients;
+        if (each.has_few_clients)
+            std::erase_if(own, [&](std::uint32_t it) {
+                return it > std::max<std::uint64_t>(servers, offer.processes);
+            });
         for (std::size_t index = 0; index < each.calls; ++index) {
             starts.emplace_back(each.time + 1ms * random.between(0, each.span / 1ms),
-                                clients[index % clients.size()]);
+                                own[index % own.size()], &each);
         }
     }
-    std::ranges::stable_sort(starts, {}, [](const auto& it) { return it.first; });
+    std::ranges::stable_sort(starts, {}, [](const auto& it) { return std::get<0>(it); });
     std::vector<timed_command> calls;
-    for (const auto& [time, client] : starts) {
+    const std::vector<const operation*> all = usual_mix(offer);
+    const auto read = std::ranges::find(all, false, &operation::is_update);
+    std::map<std::pair<const work_burst*, std::uint64_t>, std::size_t> reads;  // by server
+    for (const auto& [time, client, burst] : starts) {
         call request{calls.empty() ? mix.front() : mix[random.below(mix.size())]};
+        if (burst->only_updates && !request.operation->is_update) request.operation = mix.front();
+        const bool reads_back = burst->reads_back && read != all.end();
+        if (reads_back) request.operation = *read;
+        if (burst->keys_max) steps.limit_keys(*burst->keys_max);
         request.client = client;
-        if (request.operation->is_update) request.size = sample(from_to(0, size_max), random);
-        steps.add(std::move(request), keeps_server ? (client - 1) % servers : random.below(servers),
-                  0ms);
+        if (request.operation->is_update)
+            request.size = sample(
+                from_to(0, std::min(offer.size_max, burst->size_max.value_or(size_max))), random);
+        const std::uint64_t server = keeps_server ? (client - 1) % servers : random.below(servers);
+        if (offer.servers.empty() ? !burst->avoided.empty()
+                                  : std::ranges::count(burst->avoided, offer.servers[server]) != 0)
+            continue;
+        // The first read comes twice, because it may meet a broken connection.
+        if (reads_back) steps.read_back(std::max<std::size_t>(reads[{burst, server}]++, 1) - 1);
+        steps.add(std::move(request), server, 0ms);
         calls.push_back({time, std::get<command>(steps.take().front())});
     }
     return calls;

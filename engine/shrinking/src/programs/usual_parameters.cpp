@@ -13,9 +13,10 @@ namespace partita::detail {
 void restore_usual_parameters(const application& app, shrink_outcome& result, runner& trials,
                               const parameter_names& fixed) {
     if (!result.report.violation) return;
-    std::vector<std::string> names{std::string(first_start_parameter),
-                                   std::string(late_seed_parameter),
-                                   std::string(setup_sync_parameter)};
+    std::vector<std::string> names{
+        std::string(first_start_parameter),  std::string(late_seed_parameter),
+        std::string(setup_sync_parameter),   std::string(aged_updates_parameter),
+        std::string(aged_minutes_parameter), std::string(adapter_start_parameter)};
     if (result.smallest.application.parameters.contains(std::string(test_parameter)))
         names.emplace_back(date_parameter);
     // Otherwise a program whose fix is to exit at the error would still fail the replay.

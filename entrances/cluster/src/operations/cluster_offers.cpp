@@ -182,6 +182,7 @@ std::shared_ptr<const cluster_offer> offer_of(const cluster_layout& cluster) {
     }
     if (cluster.workload) {
         offer_examination(*offer, *cluster.workload);
+        offer->has_adapters = cluster.workload->has_client_adapters();
         offer->has_several_processes = cluster.workload->repertoire.processes > 1;
         offer->draw_calls = [repertoire = cluster.workload->repertoire](
                                 const std::vector<step>& earlier,

@@ -56,6 +56,13 @@ bool workload_clients::receive(context& self, const envelope& message) {
         workloads::call request = call_for(workload_, content.call);
         request.process = content.process;
         add(self, std::move(request));
+    } else if (type == message_type_of<start_ageing_call>) {
+        const start_operation call = content_of<start_ageing_call>(message).call;
+        resources_.has_open_calls = [this] { return is_busy(); };
+        self.note(watch_call{call});
+        add(self, call_for(workload_, call));
+    } else if (type == message_type_of<start_adapters>) {
+        start_all_adapters(self);
     } else if (type == message_type_of<start_probe>) {
         begin_probe(self, content_of<start_probe>(message).call, 1);
     } else if (type == message_type_of<start_recorded_read>) {
@@ -101,6 +108,16 @@ bool workload_clients::receive(context& self, const envelope& message) {
     }
     exit_if_idle(self);
     return true;
+}
+
+void workload_clients::start_all_adapters(context& self) {
+    for (std::uint32_t number = 1; number <= workloads::clients_of_bursts(workload_.repertoire);
+         ++number) {
+        client& caller = clients_[number];
+        if (caller.adapter != 0) continue;
+        caller.adapter = owners_.emplace(jobs_.next_job(), &caller).first->first;
+        jobs_.start(self, workload_.adapter, {});
+    }
 }
 
 // ---- beginning calls ----

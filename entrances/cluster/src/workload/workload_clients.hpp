@@ -79,6 +79,7 @@ class workload_clients {
         bool is_first_read = false;
     };
 
+    void start_all_adapters(context&);
     void add(context&, workloads::call);
     void begin_probe(context&, const start_operation&, std::uint32_t process);
     void continue_watch(context&);

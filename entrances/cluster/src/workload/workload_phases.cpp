@@ -108,8 +108,9 @@ void add_workload(application& app, const cluster_workload& workload) {
     };
     app.minor_messages.insert(
         app.minor_messages.end(),
-        {"start_first_read", "start_operation", "start_final_calls", "start_in_process",
-         "start_probe", "start_recorded_read", "probe_process", "await_watch", "watch_timeout"});
+        {"start_adapters", "start_ageing_call", "start_first_read", "start_operation",
+         "start_final_calls", "start_in_process", "start_probe", "start_recorded_read",
+         "probe_process", "await_watch", "watch_timeout"});
 }
 
 bool has_same_steps(const cluster_workload& one, const cluster_workload& other) {

@@ -38,6 +38,12 @@ struct repertoire {
                                                      const std::vector<work_burst>&,
                                                      random_source&);
 
+/// How many clients those calls have.
+[[nodiscard]] std::uint32_t clients_of_bursts(const repertoire&);
+
+/// Large updates and deletions on few keys, always the same. No drawn call has their unique values.
+[[nodiscard]] std::vector<call> ageing_calls(const repertoire&, std::uint64_t count);
+
 /// Gives each write a key of its own, which later reads and deletions follow. Requires: the calls
 /// are valid.
 [[nodiscard]] std::vector<step> without_overwrites(const workload&, std::vector<step>);
