@@ -17,6 +17,7 @@
 #include "candidates.hpp"
 #include "metered_runner.hpp"
 #include "reductions.hpp"
+#include "shorter_trials.hpp"
 
 namespace partita {
 namespace {
@@ -51,24 +52,17 @@ void run_shrink_passes(detail::shrink_state& state) {
     }
     state.start = steadied(failure.smallest, state.trials, options.plan ? &*options.plan : nullptr,
                            options.fixed_parameters);
+    detail::shorten_trial(state);
+    // The passes move faults among packets.
+    if (names_request(state.app, state.start))
+        state.start = with_packet_sites(state.app, state.start, state.traced(state.start).trace);
     for (const detail::shrink_pass each : reductions.passes()) each(state);
 }
 
 /// A shrink that has used up its budget can leave a row of waits.
 void join_waits(detail::shrink_state& state) {
     const schedule& failing = state.result.smallest;
-    schedule joined = failing;
-    joined.steps.clear();
-    for (const step& each : failing.steps) {
-        const auto* const next = std::get_if<wait_step>(&each);
-        auto* const last =
-            joined.steps.empty() ? nullptr : std::get_if<wait_step>(&joined.steps.back());
-        if (next != nullptr && last != nullptr) {
-            last->duration += next->duration;
-        } else {
-            joined.steps.push_back(each);
-        }
-    }
+    schedule joined = detail::with_joined_waits(failing);
     if (joined != failing)
         reducer(state.result, state.traced).try_candidate(std::move(joined), site_rule::as_before);
 }
@@ -113,8 +107,6 @@ shrunk_failure shrink_failure(const application& app, const schedule& failing, r
         options.traced ? options.traced : [&app](const schedule& it) { return run(app, it); };
     // A corpus sorts the deviations, and the result must not depend on whether one was used.
     schedule start = canonical(failing);
-    // The passes move faults among packets.
-    if (names_request(app, start)) start = with_packet_sites(app, start, traced(start).trace);
     detail::metered_runner metered(trials, options.trials_max.value_or(SIZE_MAX));
     detail::shrink_state state{.app = app,
                                .options = options,

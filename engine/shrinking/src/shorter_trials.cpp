@@ -1,0 +1,337 @@
+#include "shorter_trials.hpp"
+
+#include <algorithm>
+#include <bit>
+#include <functional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include <engine/editing/schedule_parts.hpp>
+#include <engine/editing/timed_steps.hpp>
+#include <partita/faults/active_faults.hpp>
+#include <partita/faults/kind.hpp>
+#include <partita/schedules/codec.hpp>
+#include <partita/text/list.hpp>
+#include <partita/trials/reducer.hpp>
+#include <partita/trials/supervision.hpp>
+
+namespace partita::detail {
+namespace {
+
+/// The other passes give better results, and can afford a trial of this length.
+constexpr std::size_t short_trial_steps = 24;
+
+std::optional<read_fault> fault_in(const application& app, const step& line) {
+    const auto* const words = std::get_if<fault_step>(&line);
+    if (words == nullptr) return std::nullopt;
+    const result<read_fault> fault = parse_fault(app, *words);
+    return fault ? std::optional(*fault) : std::nullopt;
+}
+
+bool begins_fault(const application& app, const step& line) {
+    const std::optional<read_fault> fault = fault_in(app, line);
+    return fault && !fault->ends && !fault->nodes().empty();
+}
+
+/// The index of the step that ends the fault of that one. The number of steps if none does.
+std::size_t ending_index(const application& app, const std::vector<step>& steps,
+                         std::size_t index) {
+    const read_fault fault = fault_in(app, steps[index]).value();
+    if (fault.form->ended_by == fault.form->name) return index;
+    const fault_step own = fault.ending().words;
+    for (++index; index < steps.size(); ++index) {
+        const auto* const words = std::get_if<fault_step>(&steps[index]);
+        if (words != nullptr && (*words == own || *words == resolve_all() ||
+                                 (words->name == "heal" && fault.kind == fault_kind::partition) ||
+                                 (words->name == "resume" && words->arguments == own.arguments)))
+            break;
+    }
+    return index;
+}
+
+/// The time of each step, and then of the end, as a time_window counts it.
+std::vector<duration> times_of(const application& app, const std::vector<step>& steps) {
+    std::vector<duration> times{duration{0}};
+    for (const step& each : steps) times.push_back(times.back() + timed_steps(app, {each}).length);
+    return times;
+}
+
+schedule with_waits_within(const application& app, schedule input, duration most) {
+    const std::vector<duration> old_times = times_of(app, input.steps);
+    for (step& each : input.steps) {
+        if (auto* const wait = std::get_if<wait_step>(&each))
+            wait->duration = std::min(wait->duration, most);
+    }
+    const std::vector<duration> times = times_of(app, input.steps);
+    for (deviation& each : input.deviations) {
+        if (!has_window(each)) continue;
+        const time_window window = window_of(each).value();
+        const duration begin =
+            times.at(std::ranges::upper_bound(old_times, window.begin) - old_times.begin() - 1);
+        each = with_window(std::move(each), {begin, begin + (window.end - window.begin)});
+    }
+    return input;
+}
+
+void drop_missed_deviations(shrink_outcome& failure) {
+    trial_report& report = failure.report;
+    std::vector<deviation>& lines = failure.smallest.deviations;
+    std::vector<duration>& times = report.tally.timeline.deviation_times;
+    if (report.met.size() != lines.size() || times.size() != lines.size()) return;
+    const auto ordinals = std::exchange(report.fixed_ordinals, {});
+    std::size_t count = 0;
+    for (std::size_t index = 0; index < lines.size(); ++index) {
+        if (!report.met[index]) continue;
+        if (ordinals.contains(index)) report.fixed_ordinals[count] = ordinals.at(index);
+        times[count] = times[index];
+        std::swap(lines[count++], lines[index]);
+    }
+    lines.resize(count);
+    times.resize(count);
+    report.met.assign(count, true);
+}
+
+class trial_cutter {
+   public:
+    explicit trial_cutter(shrink_state& state)
+        : state_(state), reducer_(state.result, state.trials, wanted::sites) {}
+
+    void run() {
+        if (!attempt(state_.start)) return;
+        for (const std::string_view name : {aged_updates_parameter, aged_minutes_parameter}) {
+            schedule young = current();
+            if (!state_.options.fixed_parameters.contains(std::string(name)))
+                young.application.parameters.erase(std::string(name));
+            (void)attempt(young);
+        }
+        cut_end();
+        (void)attempt(with_windows(state_.app, current(), state_.result.report));
+        cut_beginning();
+        cut_deviations();
+        cut_rounds();
+        cut_commands();
+        cut_waits();
+    }
+
+    /// No other pass knows windows. Call in any case.
+    void fix_ordinals() {
+        trial_report& report = state_.result.report;
+        state_.result.smallest = with_fixed_ordinals(current(), report);
+        report.fixed_ordinals.clear();
+    }
+
+   private:
+    [[nodiscard]] const schedule& current() const { return state_.result.smallest; }
+
+    /// The steps before the examination.
+    [[nodiscard]] std::size_t body_size() const {
+        return current().steps.size() - timed_steps(state_.app, current().steps).tail.size();
+    }
+
+    /// The index of the first step of each round, and body_size().
+    [[nodiscard]] std::vector<std::size_t> round_borders() const {
+        const std::size_t size = body_size();
+        std::vector<std::size_t> borders{0};
+        for (std::size_t index = 1; index < size; ++index) {
+            if (begins_fault(state_.app, current().steps[index])) borders.push_back(index);
+        }
+        borders.push_back(size);
+        return borders;
+    }
+
+    bool attempt(const schedule& candidate) {
+        if (state_.result.work >= state_.steps.work_max ||
+            !attempted_.insert(to_text(candidate)).second || !reducer_.try_candidate(candidate))
+            return false;
+        drop_missed_deviations(state_.result);
+        return true;
+    }
+
+    /// Tries halves, then quarters, and so on.
+    static void bisect(const std::function<std::size_t()>& count,
+                       const std::function<bool(std::size_t, std::size_t)>& remove) {
+        for (std::size_t size = std::bit_floor(count()); size > 0; size /= 2) {
+            for (std::size_t first = 0; first < count();) {
+                if (!remove(first, std::min(first + size, count()))) first += size;
+            }
+        }
+    }
+
+    void cut_deviations() {
+        bisect([this] { return current().deviations.size(); },
+               [this](std::size_t begin, std::size_t end) {
+                   schedule candidate = current();
+                   candidate.deviations.erase(iterator_at(candidate.deviations, begin),
+                                              iterator_at(candidate.deviations, end));
+                   return attempt(candidate);
+               });
+    }
+
+    /// A later pass ties each fault to an event, which would otherwise be some late heartbeat.
+    void cut_waits() {
+        using namespace std::chrono_literals;
+        for (const duration most : {10ms, 100ms, 1000ms}) {
+            if (attempt(with_waits_within(state_.app, with_joined_waits(current()), most))) return;
+        }
+    }
+
+    /// The faults keep their times.
+    void cut_commands() {
+        const auto is_cut = [this](const step& it) {
+            return std::holds_alternative<command>(it) &&
+                   !has_effect(state_.app, it, command_effect::time);
+        };
+        const auto remove = [&](std::size_t begin, std::size_t end) {
+            schedule candidate = current();
+            std::size_t number = 0;
+            std::erase_if(candidate.steps, [&](const step& it) {
+                return is_cut(it) && ++number > begin && number <= end;
+            });
+            return attempt(with_joined_waits(std::move(candidate)));
+        };
+        bisect([&] { return std::ranges::count_if(current().steps, is_cut); }, remove);
+    }
+
+    bool cut(std::size_t begin, std::size_t end) {
+        return attempt(without_steps(state_.app, current(), begin, end));
+    }
+
+    /// Most failures need no examination, and nothing after the step that has done the damage.
+    void cut_end() {
+        (void)cut(body_size(), current().steps.size());
+        for (std::size_t low = 0, high = body_size(); low < high;) {
+            const std::size_t middle = (low + high) / 2;
+            if (cut(middle, body_size())) {
+                high = middle;
+            } else {
+                low = middle + 1;
+            }
+        }
+    }
+
+    /// The cause is usually near that step, and short candidates cost little.
+    void cut_beginning() {
+        const std::vector<std::size_t> borders = round_borders();
+        for (std::size_t rounds = 1; rounds + 1 < borders.size(); rounds += (rounds + 2) / 3) {
+            if (cut(0, borders[borders.size() - 1 - rounds])) return;
+        }
+    }
+
+    void cut_rounds() {
+        bisect([this] { return round_borders().size() - 1; },
+               [this](std::size_t begin, std::size_t end) {
+                   const std::vector<std::size_t> borders = round_borders();
+                   return cut(borders[begin], borders[end]);
+               });
+    }
+
+    shrink_state& state_;
+    reducer reducer_;
+    std::set<std::string> attempted_;
+};
+
+}  // namespace
+
+schedule with_joined_waits(schedule input) {
+    for (step& each : std::exchange(input.steps, {})) {
+        const auto* const next = std::get_if<wait_step>(&each);
+        auto* const last =
+            input.steps.empty() ? nullptr : std::get_if<wait_step>(&input.steps.back());
+        if (next != nullptr && last != nullptr) {
+            last->duration += next->duration;
+        } else {
+            input.steps.push_back(std::move(each));
+        }
+    }
+    return input;
+}
+
+schedule with_windows(const application& app, schedule input, const trial_report& report) {
+    // Its site may come later without the steps before it.
+    constexpr duration margin = std::chrono::seconds(2);
+    const trial_timeline& timeline = report.tally.timeline;
+    const std::vector<duration> times = times_of(app, input.steps);
+    std::map<std::string_view, std::multimap<duration, std::uint64_t>> ordinals;  // by stem
+    for (const deviation& each : input.deviations) ordinals[each.site.parts().stem()];
+    auto label = report.sites.begin();
+    for (std::size_t index = 0; index < timeline.site_times.size(); ++index, ++label) {
+        const site_parts site(*label);
+        if (const auto own = ordinals.find(site.stem()); own != ordinals.end())
+            own->second.emplace(timeline.site_times[index], site.ordinal());
+    }
+    std::vector<deviation> lines = input.deviations;
+    for (std::size_t index = 0; index < std::min(lines.size(), timeline.deviation_times.size());
+         ++index) {
+        deviation& line = lines[index];
+        const site_form& form = *parse_action(line).value().form;
+        const duration hit = timeline.deviation_times[index];
+        const auto steps_before =
+            std::ranges::upper_bound(timeline.step_times, hit) - timeline.step_times.begin();
+        if (has_window(line) || !form.takes_window() || steps_before == 0) continue;
+        const duration begin = times.at(steps_before - 1);
+        const duration start =
+            timeline.step_times.at(std::ranges::lower_bound(times, begin) - times.begin());
+        // Only a power loss asks for those sites.
+        const auto& own = ordinals.at(line.site.parts().stem());
+        std::set<std::uint64_t> earlier;
+        for (auto it = own.lower_bound(form.place == site_place::unsynced ? hit : start);
+             it != own.end() && it->first <= hit; ++it) {
+            if (it->second < line.site.parts().ordinal()) earlier.insert(it->second);
+        }
+        line.site = site_label(line.site.parts().with_ordinal(earlier.size() + 1));
+        line = with_window(std::move(line), {begin, begin + (hit - start) + margin});
+    }
+    input.deviations = std::move(lines);
+    return input;
+}
+
+schedule without_steps(const application& app, const schedule& input, std::size_t begin,
+                       std::size_t end) {
+    const std::vector<step>& steps = input.steps;
+    std::set<std::size_t> other_ends;
+    for (std::size_t index = 0; index < end; ++index) {
+        if (!begins_fault(app, steps[index])) continue;
+        const std::size_t last = ending_index(app, steps, index);
+        if (index < begin) other_ends.insert(last);
+        if (last >= end && end != steps.size()) other_ends.insert(index);
+    }
+    schedule rest{input.application, {}, {}};
+    const std::vector<duration> times = times_of(app, steps);
+    for (const deviation& each : input.deviations) {
+        const time_window window = has_window(each) ? window_of(each).value() : time_window{};
+        if (const duration gain = times[end] - times[begin];
+            !has_window(each) || window.begin < times[begin]) {
+            rest.deviations.push_back(each);
+        } else if (window.begin >= times[end]) {
+            rest.deviations.push_back(with_window(each, {window.begin - gain, window.end - gain}));
+        }
+    }
+    for (std::size_t index = 0; index < steps.size(); ++index) {
+        if (index < begin || index >= end || other_ends.contains(index))
+            rest.steps.push_back(steps[index]);
+    }
+    return rest;
+}
+
+void shorten_trial(shrink_state& state) {
+    if (state.start.steps.size() <= short_trial_steps &&
+        std::ranges::none_of(state.start.deviations, has_window))
+        return;
+    trial_cutter cutter(state);
+    try {
+        cutter.run();
+    } catch (const interrupted&) {
+        cutter.fix_ordinals();
+        throw;
+    }
+    cutter.fix_ordinals();
+    state.start = state.result.smallest;
+    if (state.options.trials_max) return;
+    state.steps.work_max = reductions_of(state.app)
+                               .shrink_options_for(state.app, state.start, state.result.report,
+                                                   state.options.fixed_parameters)
+                               .work_max;
+}
+
+}  // namespace partita::detail

@@ -1,0 +1,23 @@
+#pragma once
+
+#include <cstddef>
+
+#include "reductions.hpp"
+
+namespace partita::detail {
+
+[[nodiscard]] schedule with_joined_waits(schedule);
+
+/// Ties each deviation to the step in which it has acted, so that it keeps its meaning without the
+/// earlier steps. The report is that of the schedule, with wanted::sites.
+[[nodiscard]] schedule with_windows(const application&, schedule, const trial_report&);
+
+/// The schedule without these steps and their time. A fault that lasts beyond them still begins,
+/// and one that has begun before them still ends.
+[[nodiscard]] schedule without_steps(const application&, const schedule&, std::size_t begin,
+                                     std::size_t end);
+
+/// The first pass for a long trial. Each of its successes makes all later candidates cheaper.
+void shorten_trial(shrink_state&);
+
+}  // namespace partita::detail

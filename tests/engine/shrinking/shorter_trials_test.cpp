@@ -1,0 +1,35 @@
+#include <gtest/gtest.h>
+
+#include <partita/schedules/codec.hpp>
+
+#include "shorter_trials.hpp"
+
+namespace partita::detail::shorter_trials_test {
+
+using namespace std::chrono_literals;
+
+schedule parsed(const std::string& lines) { return parse_schedule("app a\n" + lines, "").value(); }
+
+TEST(shorter_trials, a_cut_keeps_both_ends_of_a_fault_that_reaches_beyond_it) {
+    const schedule input = parsed(
+        "fault crash n1\nwait 1s\nfault restart n1\nfault pause n2\nwait 2s\nfault resume n2\n"
+        "fault crash n3\nwait 3s\nfault restart n3\n");
+    EXPECT_EQ(to_text(without_steps({}, input, 2, 7)),
+              to_text(parsed("fault crash n1\nwait 1s\nfault restart n1\nfault crash n3\nwait "
+                             "3s\nfault restart n3\n")));
+}
+
+TEST(shorter_trials, a_deviation_moves_with_its_step) {
+    trial_report report;
+    for (const char* const ordinal : {"1", "2", "3"})
+        report.sites.push_back(std::string("n1 -> n2 a #") + ordinal);
+    report.tally.timeline.site_times = {1s, 6s, 7s};
+    report.tally.timeline.step_times = {0s, 5s, 9s};
+    report.tally.timeline.deviation_times = {1s, 7s};
+    const schedule tied = with_windows(
+        {}, parsed("wait 5s\nwait 4s\nomit n1 -> n2 a #1\nomit n1 -> n2 a #3\n"), report);
+    EXPECT_EQ(to_text(without_steps({}, tied, 0, 1)),
+              to_text(parsed("wait 4s\nomit n1 -> n2 a #2 during 0s..4s\n")));
+}
+
+}  // namespace partita::detail::shorter_trials_test
