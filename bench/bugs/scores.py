@@ -49,6 +49,9 @@ def sets_of(bugs: list[Bug]) -> dict[str, list[Bug]]:
     """Groups and subjects have only their open bugs, or a subtraction would show sealed ones."""
     unsealed = [bug for bug in bugs if not bug.is_sealed]
     sets = {"all": bugs, "sealed": [bug for bug in bugs if bug.is_sealed]}
+    faulty = [bug for bug in bugs if bug.subject.group != "races"]
+    if len(unsealed) < len(bugs):
+        sets["mutants and actors"] = faulty
     for group in BUDGETS:
         sets[f"open {group}"] = [bug for bug in unsealed if bug.subject.group == group]
     for bug in unsealed:

@@ -2,7 +2,7 @@
 
 The trials, their costs and what each had to wait for come from `explore --trial-log` with one job.
 The model has the rules of the real dispatch: an idle core takes the trial whose report is due
-first, or else a spare one, and the search reads the reports in order. It knows nothing of caches,
+first, and the search reads the reports in order. It knows nothing of caches,
 memory bandwidth or the locks of Linux.
 """
 
@@ -20,13 +20,12 @@ SERIAL_SECONDS = 0.002
 class Trial:
     seconds: float
     drawn_after: int  # this many reports
-    is_spare: bool
 
 
 def read_log(file: Path) -> list[Trial]:
     entries = [json.loads(line) for line in file.read_text().splitlines()]
     starts = [0.0] + [it["seconds"] for it in entries]
-    return [Trial(it["seconds"] - start, it["drawn_after"], it["spare"])
+    return [Trial(it["seconds"] - start, it["drawn_after"])
             for it, start in zip(entries, starts)]
 
 
@@ -43,7 +42,7 @@ def lengthened(trials: list[Trial], count: int) -> list[Trial]:
         index = dice.randrange(len(trials) // 2, len(trials))
         windows = (index + 1 - trials[index].drawn_after) / window_after(index)
         drawn_after = max(len(longer) + 1 - round(windows * window_after(len(longer))), 1)
-        longer.append(replace(trials[index], drawn_after=drawn_after, is_spare=False))
+        longer.append(replace(trials[index], drawn_after=drawn_after))
     return longer
 
 
@@ -52,17 +51,13 @@ def speed_up(trials: list[Trial], cores: int) -> float:
     for index, trial in enumerate(trials):
         drawn.setdefault(trial.drawn_after, []).append(index)
     due = sorted(drawn.pop(0))
-    spares = [index for index, it in reversed(list(enumerate(trials))) if it.is_spare]
     running: list[tuple[float, int]] = []
-    started: set[int] = set()
     ended: set[int] = set()
     now, reports = 0.0, 0
     while reports < len(trials):
-        while len(running) < cores and (due or (spares and reports > 0)):
-            index = heapq.heappop(due) if due else spares.pop()
-            if index not in started:
-                started.add(index)
-                heapq.heappush(running, (now + trials[index].seconds, index))
+        while len(running) < cores and due:
+            index = heapq.heappop(due)
+            heapq.heappush(running, (now + trials[index].seconds, index))
         if reports not in ended:
             end, index = heapq.heappop(running)
             now = max(now, end)

@@ -205,7 +205,7 @@ unit_outcome run_unit(const unit_context& context, const random_search& search) 
     random_options source{
         .draws = {.seed = seed, .trials_max = search.trials, .commands_max = search.commands},
         .named = search.named};
-    if (can_continue_searches(target.app)) source.draws.memory = start;
+    source.draws.memory = start;
     if (continued) {
         source.draws.part = {static_cast<std::uint32_t>(position.index),
                              static_cast<std::uint32_t>(position.line->units)};

@@ -13,6 +13,8 @@
 #include <engine/searching/findings.hpp>
 #include <engine/wording/outcome_text.hpp>
 #include <partita/faults/kind.hpp>
+#include <partita/text/list.hpp>
+#include <partita/text/quote.hpp>
 #include <partita/trials/programs.hpp>
 #include <partita/trials/supervision.hpp>
 #include <partita/trials/system_kind.hpp>
@@ -42,6 +44,13 @@ exploration search(const session& invocation, const subject& target, const fault
     } else if (!detail::system_of(target.app).budgets.shares_worker) {
         draws.work_max = args.budget || setup.budget ? UINT64_MAX : search_work_usual;
     }
+    for (const std::string& each : draws.parts_off) {
+        if (std::ranges::count(search_parts(), each) == 0)
+            throw failure("--without: found " + shown(each) + ", expected one of " +
+                          joined(search_parts()));
+    }
+    if (draws.is_floor && !draws.parts_off.empty())
+        throw failure("--without: the floor has no parts");
     std::optional<trial_log> log;
     if (args.log_file) {
         log.emplace(*args.log_file);
@@ -215,10 +224,9 @@ void add_explore(declaration& parser, session& invocation, detail::code_mapper m
         {"--budget", "DURATION",
          "Stop after this real time, such as 60s (default for programs, without --trials: 3m)"},
         {1ms, 24h * 365}, args.budget);
-    command.word(
-        {"--continue", "FILE",
-         "Start from what earlier searches of programs have stored in FILE, and add to it"},
-        args.continued_file);
+    command.word({"--continue", "FILE",
+                  "Start from what earlier searches have stored in FILE, and add to it"},
+                 args.continued_file);
     declare_delay_max(command, args.trial.delay_max);
     declare_failures(command, args, "Continue after a failure, and group the failures by cause");
     declare_first_start(command, args.options.judges_first_start);
@@ -226,9 +234,11 @@ void add_explore(declaration& parser, session& invocation, detail::code_mapper m
                    args.options.commands_max);
     command.toggle("--no-shrink", "Skip the final shrinking of the counterexample", args.no_shrink);
     command.number({"--examine", "PERCENT",
-                    "How many trials of a cluster end with restarts and reads (default: up to 50, "
-                    "by their cost)"},
+                    "How many trials of a cluster end with restarts and reads (default: 8, and "
+                    "more in sweeps)"},
                    {0, 100}, args.options.examined_percent);
+    command.words({"--without", "PART", "Switch a part of the search off, to measure it"},
+                  args.options.parts_off);
     command.toggle("--floor",
                    "Draw long trials of plain randomness instead, to compare the search with",
                    args.options.is_floor);

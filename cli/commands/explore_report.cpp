@@ -279,6 +279,12 @@ std::string format_report(const explore_report& report) {
     std::string text = format_result(report) + format_bugs(report) + (has_finding ? excused : "");
     if (report.unshared_setup)
         text += wrapped("note: trials repeat the set-up: " + *report.unshared_setup);
+    // A short search is over before faster clients would matter.
+    constexpr std::uint64_t client_work_min = 5'000'000;
+    if (report.client_work_percent > 50 && report.result.outcome.client_work >= client_work_min)
+        text += wrapped("note: the clients took " + std::to_string(report.client_work_percent) +
+                        " % of the work; with clients that keep running, such as an `adapter`, the "
+                        "search tries more faults in its time");
     for (const std::string& each : extension.notes) text += wrapped("note: " + each);
     return text + "\n" + format_search(report) + format_code(report.coverage) +
            (extension.statistics ? extension.statistics->text : "") + (has_finding ? "" : excused);

@@ -171,6 +171,8 @@ struct explore_report {
         first_start_reports(result, invocation, target);
     std::optional<std::string> unshared_setup =
         only_if(!result.outcome.unshared.empty(), result.outcome.unshared);
+    std::uint64_t client_work_percent =
+        100 * result.outcome.client_work / (result.outcome.work - result.outcome.setup_work + 1);
 };
 PARTITA_PARTIAL_MESSAGE(explore_report, application, seed, trials, executions, digest, inconclusive,
                         first_inconclusive, interrupted, failing, verdict, finding, power_loss,
@@ -178,7 +180,7 @@ PARTITA_PARTIAL_MESSAGE(explore_report, application, seed, trials, executions, d
                         nondeterminism, not_controlled, extension, bugs, known_failures, found_by,
                         out_of_time, shrink_seconds, assertions, reason, sensitive_to_time,
                         delay_max_us, first_start_failures, unshared_setup, coverage, notes,
-                        excuses)
+                        excuses, client_work_percent)
 
 /// What is printed as soon as a trial has failed: why, and its first faults.
 [[nodiscard]] std::string format_unshrunk(const application&, const schedule&, const trial_report&);

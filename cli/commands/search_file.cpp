@@ -14,11 +14,6 @@ namespace partita::cli {
 
 search_file::search_file(std::string path, const subject& target, const fault_plan& plan)
     : path_(std::move(path)), key_(memory_key(target, plan)) {
-    if (!can_continue_searches(target.app)) {
-        throw failure(
-            "--continue: only a search of programs can be continued; for actors, use another "
-            "--seed");
-    }
     start_ = value_or_throw(read_search_memories(path_))[key_];
     if (const auto status = add_search_memories(path_, {}); !status)
         throw failure(status.error().message);

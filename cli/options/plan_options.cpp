@@ -24,8 +24,8 @@
 namespace partita::cli {
 namespace {
 
-/// The lengths of the faults that a search of programs places; see fault_placer.
-constexpr const char* drawn_lengths_text = "1ms to 30s";
+/// A search takes the lengths of its faults from the pace of the system.
+constexpr const char* drawn_lengths_text = "a drawn length";
 
 /// Calls allow_kinds(). Throws failure, in which `origin` names the list.
 void allow_or_refuse(fault_plan& plan, const std::string& list, const application& app,
@@ -409,8 +409,7 @@ std::vector<std::string> random_bound_lines(const fault_plan& plan, fault_length
     if (lines.empty() && unbounded.empty()) return {"none has acted"};
     if (!unbounded.empty()) lines.insert(lines.begin(), joined(unbounded));
     if (draws_all && kinds_of(plan) != std::vector{fault_kind::stall}) {
-        lines.push_back(std::string("each of ") + drawn_lengths_text +
-                        " or a part of the workload, where no size is named");
+        lines.push_back(std::string("each of ") + drawn_lengths_text + ", where no size is named");
     }
     if (limits_nodes(plan)) {
         lines.push_back("faulty nodes <= " + std::to_string(plan.tolerance) + " at once" +

@@ -229,6 +229,14 @@ coverage_report coverage_of(const subject& target, const fault_plan& plan,
         report.shapes.push_back(
             {name, {{"trials", trials}, {"work", work}, {"new", fresh}, {"finds", finds}}});
     }
+    // Scripts may read these keys, which searches of actors had up to 0.5.
+    for (const char* const name :
+         {"no faults", "story", "acts", "rotation", "split", "quorums", "one object",
+          "at the leader", "variation", "between events", "half done", "after a crash",
+          "broadcasts", "local wait", "around the schedule", "fault point"}) {
+        if (result.draws_commands)
+            report.shapes.push_back({name, {{"trials", 0}, {"work", 0}, {"new", 0}, {"finds", 0}}});
+    }
     report.inventory = result.inventory;
     report.earlier_points = result.earlier_points;
     report.growth_max = result.growth_max;

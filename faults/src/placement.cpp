@@ -1,5 +1,7 @@
 // What the rows share to place their faults in a trial of programs.
 
+#include <partita/faults/generators.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/faults/placement.hpp>
 
 #include <algorithm>
@@ -13,59 +15,19 @@ namespace partita {
 
 using namespace std::chrono_literals;
 
-std::uint32_t moment_weights::of(moment_kind kind) const {
-    // clang-format off
-    switch (kind) {
-        case moment_kind::request: return request;
-        case moment_kind::reply: return reply;
-        case moment_kind::sync: return sync;
-        case moment_kind::write: return write;
-        case moment_kind::message: return message;
-        case moment_kind::heartbeat: return heartbeat;
-        case moment_kind::output: return output;
-        case moment_kind::idle: return idle;
-        case moment_kind::time: return time;
-    }
-    // clang-format on
-    return 0;
-}
-
-std::optional<duration> draw_fault_length(fault_kind kind, const fault_plan& plan,
-                                          random_source& random, duration length_max) {
-    const fault_placement* const placement = row_of(kind).in_programs.placement;
-    PARTITA_ASSERT(placement != nullptr);
-    if (const auto& sizes = plan.sizes.at(static_cast<std::size_t>(kind)); !sizes.empty()) {
-        const duration size = sizes[random.below(sizes.size())];
-        if (size == at_once) return 1us;
-        return size == duration{0} || size == until_quiet ? std::nullopt : std::optional(size);
-    }
-    struct length_range {
-        duration low;
-        duration high;
-        std::uint32_t weight;
-    };
-    const length_weights& weights = placement->lengths;
-    const std::array ranges{length_range{1ms, 100ms, weights.up_to_100ms},
-                            length_range{100ms, 1200ms, weights.up_to_1200ms},
-                            length_range{1200ms, 5s, weights.up_to_5s},
-                            length_range{5s, 12s, weights.up_to_12s},
-                            length_range{12s, 30s, weights.up_to_30s}};
-    std::uint64_t total = 0;
-    for (const length_range& each : ranges) total += each.weight;
-    PARTITA_ASSERT(total > 0);
-    const length_range* range = ranges.data();
-    for (std::uint64_t rest = random.below(total); rest >= range->weight; ++range)
-        rest -= range->weight;
-    const duration unit = range->low < 100ms ? 1ms : 100ms;
-    const duration length = unit * random.between(range->low / unit, range->high / unit);
-    if (length <= length_max) return length;
-    // A fault that was meant to be long stays as long as it may be, roughly.
-    constexpr int tenths = 10;
-    return length_max * random.between(tenths / 2, tenths) / tenths;
+std::optional<duration> length_of(const site_action& action) {
+    if (action.arguments.time > duration{0}) return action.arguments.time;
+    const bool is_instant = !row_of(action.kind).makes_faulty || action.form->verb == "restart" ||
+                            action.kind == fault_kind::kill_child;
+    return is_instant ? std::optional(duration{0}) : std::nullopt;
 }
 
 std::optional<duration> placement_draw::length() const {
-    return draw_fault_length(kind, plan, random, length_max);
+    const std::vector<duration>& sizes = plan.sizes.at(static_cast<std::size_t>(kind));
+    if (sizes.empty()) return wanted_length;
+    const duration size = gen::pick(sizes);
+    if (size == at_once) return 1us;
+    return size == duration{0} || size == until_quiet ? std::nullopt : std::optional(size);
 }
 
 node_id placement_draw::peer() const {
@@ -73,10 +35,12 @@ node_id placement_draw::peer() const {
     std::vector<node_id> others = nodes;
     std::erase(others, place.node);
     PARTITA_ASSERT(!others.empty());
-    return pick(others);
+    return gen::pick(others);
 }
 
-duration placement_draw::just_before() const { return std::max(place.time - 1us, earliest); }
+duration placement_draw::just_before() const {
+    return place.site.empty() ? place.time : std::max<duration>(place.time - 1us, 0us);
+}
 
 placed_fault placement_draw::at_site(std::string verb, std::string keyword,
                                      std::optional<duration> length) const {
@@ -95,7 +59,7 @@ fault_step node_step(fault_kind kind, node_id target) {
     return {std::string(row_of(kind).windows.front().name), {target.name()}};
 }
 
-bool suits_every_moment(const moment&) { return true; }
+bool suits_every_moment(const moment& place) { return place.kind != moment_kind::idle; }
 
 bool suits_stream_data(const moment& place) {
     const site_parts site = place.site.parts();

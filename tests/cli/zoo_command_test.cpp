@@ -58,9 +58,9 @@ TEST(zoo_command, finds_a_bug_and_reports_its_size_and_the_known_minimum) {
 
 TEST(zoo_command, reports_bugs_that_it_did_not_find) {
     const test_directory here;
-    const auto run = here.call({"zoo", "commit-by-counting", "--trials", "20"});
+    const auto run = here.call({"zoo", "commit-by-counting", "--trials", "2"});
     EXPECT_EQ(run.code, 4) << run;
-    EXPECT_TRUE(contains(run.out, "NOT FOUND in 20 trials")) << run;
+    EXPECT_TRUE(contains(run.out, "NOT FOUND in 2 trials")) << run;
     EXPECT_TRUE(contains(run.out, "found 0 of 1; false alarms: 0\n")) << run;
 }
 

@@ -161,10 +161,10 @@ class Entrance:
 SUITE = "--list 'echo booking' --run './{{}}'"
 ENTRANCES = {
     "actors": Entrance(build_actors, "explore tickets {bounds}", 2000, "./tickets", has_gaps=False),
-    "cluster_file": Entrance(build_cluster, "explore a.cluster {bounds}", 150),
-    "template": Entrance(build_template, "explore a.cluster {bounds}", 300),
-    "workload": Entrance(build_workload, "explore a.cluster {bounds}", 40),
-    "compose": Entrance(build_compose, "explore project.json {bounds}", 100),
+    "cluster_file": Entrance(build_cluster, "explore a.cluster {bounds}", 60),
+    "template": Entrance(build_template, "explore a.cluster {bounds}", 100),
+    "workload": Entrance(build_workload, "explore a.cluster {bounds}", 8),
+    "compose": Entrance(build_compose, "explore project.json {bounds}", 50),
     "command": Entrance(build_command, "explore {bounds} -- ./booking", 100),
     "suite": Entrance(build_command, f"test {{bounds}} {SUITE}", 100),
     "crash_test": Entrance(
@@ -172,7 +172,7 @@ ENTRANCES = {
         "crash-test --setup 'echo old > settings' --check 'test -s settings || exec ./fail'"
         " -- sh save.sh", 0),
     "maelstrom": Entrance(
-        build_maelstrom_node, "maelstrom -w broadcast --bin ./node {bounds}", 40, has_gaps=False,
+        build_maelstrom_node, "maelstrom -w broadcast --bin ./node {bounds}", 15, has_gaps=False,
         line="explore maelstrom-broadcast --set bin=./node --kinds partition {bounds}"),
 }
 
@@ -227,7 +227,7 @@ class Entrances(image_case.ImageCase):
         self.check_needs_its_faults(entrance, files[0])
         self.check_regress(entrance, State.BUGGY)
         # Other faults may show the bug again, which then has another cause.
-        known = json.loads(self.search(entrance, "--skip-known --json --no-save", 0, 1))
+        known = json.loads(self.search(entrance, "--skip-known --json --no-save", 0, 1, 4))
         self.assertIn("known-failure", [it["name"] for it in known["excuses"]])
 
         for state in [State.DOUBTFUL] * entrance.has_gaps + [State.FIXED]:

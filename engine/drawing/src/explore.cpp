@@ -18,7 +18,7 @@
 #include <partita/trials/system_kind.hpp>
 #include <partita/trials/violation_kinds.hpp>
 
-#include "actors/generate.hpp"
+#include "allowed.hpp"
 #include "shapes.hpp"
 #include "trial_window.hpp"
 
@@ -60,6 +60,29 @@ std::uint64_t faults_begun(const schedule& input, const trial_report& report) {
                                       std::count(report.met.begin(), report.met.end(), true));
 }
 
+/// The same trial without windows, and without the drawn deviations that have missed their sites.
+/// Most do, and a replay would call them stale.
+std::pair<schedule, trial_report> as_it_acted(const schedule& input, trial_report report,
+                                              const std::optional<schedule>& base) {
+    if (report.met.size() != input.deviations.size()) return {input, std::move(report)};
+    schedule all = with_fixed_ordinals(input, report);
+    schedule plain{std::move(all.application), std::move(all.steps), {}};
+    std::vector<deviation> missed;
+    for (std::size_t index = 0; index < report.met.size(); ++index) {
+        const deviation& line = all.deviations[index];
+        if (!report.met[index] && (!base || std::ranges::count(base->deviations, line) == 0))
+            continue;
+        if (!report.met[index]) missed.push_back(line);
+        plain.deviations.push_back(line);
+    }
+    plain = canonical(std::move(plain));
+    report.met.clear();
+    report.fixed_ordinals.clear();
+    for (const deviation& each : plain.deviations)
+        report.met.push_back(std::ranges::count(missed, each) == 0);
+    return {std::move(plain), std::move(report)};
+}
+
 class random_search {
    public:
     random_search(const application& application, const application_reference& reference,
@@ -94,7 +117,9 @@ class random_search {
                     const std::uint64_t count = source_.has_drawn() ? 1 + trials_next_to_survey : 1;
                     run_batch(std::min(count, trials_left()), std::move(survey));
                 } else {
-                    run_batch(std::min(trials_left(), batch_trials));
+                    const std::uint64_t most =
+                        source_.builds_on_trials() ? 4 * outcome_.trials : batch_trials;
+                    run_batch(std::min({trials_left(), batch_trials, most}));
                 }
                 if (!outcome_.found && !failed_survey_ && options_.is_checkpoint_due &&
                     options_.is_checkpoint_due())
@@ -104,7 +129,6 @@ class random_search {
             outcome_.interrupted = true;
         }
         window_.suspend();
-        spares_.clear();
         if (failed_survey_ && !outcome_.found) name_unchecked_survey();
         return completed(std::move(outcome_));
     }
@@ -236,7 +260,7 @@ class random_search {
     }
 
     [[nodiscard]] bool uses_window() const {
-        return window_.size() != 0 || source_.spares() != nullptr ||
+        return window_.size() != 0 || (has_time_limit_ && source_.builds_on_trials()) ||
                outcome_.work / outcome_.trials >= expensive_work;
     }
 
@@ -253,26 +277,8 @@ class random_search {
         }
     }
 
-    /// Only those that the rest of the search is likely to take.
-    void expect_spares() {
-        constexpr std::size_t spares_per_worker = 16;
-        constexpr std::uint64_t trials_per_spare = 4;
-        trial_lookahead* const workers = trials_.ahead();
-        if (workers == nullptr || workers->workers() <= 2 || source_.spares() == nullptr) return;
-        const std::uint64_t count = std::min(spares_per_worker * workers->workers(),
-                                             (trials_left() - window_.size()) / trials_per_spare);
-        std::vector<expected_trial> next;
-        for (const schedule* const each : source_.spares()->peek(count)) {
-            schedule input = *each;
-            amend(input);
-            next.push_back(workers->expect(input, wanted::tally, urgency::spare));
-        }
-        spares_ = std::move(next);
-    }
-
     void run_next_in_window() {
         fill_window();
-        expect_spares();
         const auto [trial, ahead] = window_.take();
         const trial_request request{&trial.schedule, {}, trial.contents};
         bool has_report = false;
@@ -322,19 +328,28 @@ class random_search {
     }
 
     void take_report(const detail::drawn_trial& trial, const trial_report& report) {
-        const schedule& input = trial.schedule;
         count(report);
+        const detail::trial_worth worth = source_.learn(trial, report);
+        if (worth.is_fresh) outcome_.last_fresh = outcome_.trials;
+        const bool is_shown =
+            report.verdict != verdict::holds || !report.excuses.empty() || options_.on_trial;
+        if (!is_shown || !trial.shape || options_.is_floor)
+            return judge(trial, trial.schedule, report, worth);
+        const auto [plain, own_report] = as_it_acted(trial.schedule, report, options_.base);
+        judge(trial, plain, own_report, worth);
+    }
+
+    void judge(const detail::drawn_trial& trial, const schedule& input, const trial_report& report,
+               const detail::trial_worth& worth) {
         if (!report.excuses.empty())
             outcome_.excuses.add_trial(report.excuses, with_named_events(input, report));
         outcome_.has_other_worlds = outcome_.has_other_worlds || is_other_world(input);
         if (reports_effort_) faults_ += faults_begun(input, report);
         for (const auto& [name, value] : report.amendments) amendments_[name] = value;
-        const detail::trial_worth worth = source_.learn(trial, report);
-        if (worth.is_fresh) outcome_.last_fresh = outcome_.trials;
         show_progress();
         if (options_.on_trial) {
-            options_.on_trial({outcome_.trials, source_.shape_name(trial), trial.drawn_after,
-                               trial.is_spare, input, report});
+            options_.on_trial({outcome_.trials, source_.shape_name(trial), trial.drawn_after, false,
+                               input, report});
         }
         if (is_excused(input, report, worth)) return;
         update_maxima(report.tally);
@@ -354,7 +369,7 @@ class random_search {
             outcome_.add_shortfall("further trials, because none had a verdict");
         }
         if (is_idle()) is_over_ = outcome_.is_idle = true;
-        if (report.verdict == verdict::violated) take_failure(trial, report);
+        if (report.verdict == verdict::violated) take_failure(trial, input, report);
     }
 
     [[nodiscard]] bool grant(excuse id, const schedule& input, const trial_report& report) {
@@ -409,13 +424,13 @@ class random_search {
         });
     }
 
-    void take_failure(const detail::drawn_trial& trial, const trial_report& report) {
-        schedule failing = with_named_events(trial.schedule, report);
+    void take_failure(const detail::drawn_trial& trial, const schedule& input,
+                      const trial_report& report) {
+        schedule failing = with_named_events(input, report);
         if (options_.is_known && options_.is_known(failing, report)) return;
         window_.suspend();
-        spares_.clear();
-        outcome_.found = std::move(failing);
         outcome_.report = report;
+        outcome_.found = std::move(failing);
         if (outcome_.found_by.empty()) outcome_.found_by = source_.shape_name(trial);
         // Report it now: the rest of the batch may be interrupted.
         if (options_.found) options_.found(*outcome_.found, *outcome_.report);
@@ -436,6 +451,8 @@ class random_search {
     void count(const trial_report& report) {
         ++outcome_.trials;
         outcome_.work += report.work;
+        outcome_.setup_work += report.tally.setup_work;
+        outcome_.client_work += report.tally.client_work;
         if (outcome_.unshared.empty()) outcome_.unshared = report.tally.unshared;
         outcome_.disturbed += report.tally.has_met_workload ? 1 : 0;
         outcome_.longest_outage = std::max(outcome_.longest_outage, report.tally.longest_outage);
@@ -485,7 +502,6 @@ class random_search {
     const progress_function& progress_;
     detail::trial_source source_;
     detail::trial_window window_;
-    std::vector<expected_trial> spares_;
     std::map<std::string, std::string> amendments_;  // later trials need not find them again
     digest_table<std::monostate> traces_;
     std::uint64_t faults_ = 0;

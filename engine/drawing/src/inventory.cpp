@@ -43,46 +43,37 @@ void fault_inventory::remember(search_memory& memory) const {
     }
 }
 
-fault_inventory::point_id fault_inventory::add(const fault_point& point, point_rank rank) {
-    PARTITA_ASSERT(rank.weight > 0);
+fault_inventory::point_id fault_inventory::add(const fault_point& point) {
     const auto [match, is_new] = ids_.try_emplace(point, entries_.size());
     if (!is_new) return match->second;
-    entry& added = entries_.emplace_back(entry{.rank = rank});
+    entry& added = entries_.emplace_back();
     const std::uint64_t digest = mix_bits(name_hash(key_of(point)));
     if (const auto earlier = earlier_.find(point); earlier != earlier_.end()) {
         added.turns = earlier->second;
         added.is_tried = added.is_only_remembered = true;
         ++tried_;
-    } else if (rank.is_divided && digest % part_.count != part_.index) {
+    } else if (digest % part_.count != part_.index) {
         added.turns = 1;  // another part has its first turn
     }
     added.phase = static_cast<std::uint32_t>(digest);
-    begun_ += added.turns != 0 ? 1 : 0;
     return match->second;
 }
 
-void fault_inventory::count_turn(point_id id) {
-    if (entries_.at(id).turns++ == 0) ++begun_;
-}
+void fault_inventory::count_turn(point_id id) { ++entries_.at(id).turns; }
 
 std::optional<fault_inventory::point_id> fault_inventory::take_turn(
     random_source& random, const std::function<bool(point_id)>& is_eligible) {
-    const auto order_of = [](const entry& it) {
-        return std::pair(it.turns, !it.rank.follows_fault);
-    };
     std::optional<point_id> chosen;
-    std::uint64_t total = 0;  // the weight of the points that are as due as the chosen one
+    std::uint64_t total = 0;  // the points that are as due as the chosen one
     for (point_id id = 0; id < entries_.size(); ++id) {
         const entry& each = entries_[id];
-        if (chosen && order_of(each) > order_of(entries_[*chosen])) continue;
+        if (chosen && each.turns > entries_[*chosen].turns) continue;
         if (is_eligible && !is_eligible(id)) continue;
-        if (chosen && order_of(each) < order_of(entries_[*chosen])) total = 0;
-        total += each.rank.weight;
-        if (random.below(total) < each.rank.weight) chosen = id;
+        if (chosen && each.turns < entries_[*chosen].turns) total = 0;
+        if (random.below(++total) == 0) chosen = id;
     }
     if (chosen && entries_[*chosen].turns++ == 0) {
         entries_[*chosen].phase = static_cast<std::uint32_t>(random.next());
-        ++begun_;
     }
     return chosen;
 }
@@ -96,11 +87,6 @@ std::size_t fault_inventory::occurrence_of(point_id id, std::size_t count) const
     const entry& point = entries_.at(id);
     const std::uint32_t position = point.phase + point.turns * golden_step;
     return (std::uint64_t{position} * count) >> position_bits;
-}
-
-void fault_inventory::return_turn(point_id id) {
-    PARTITA_ASSERT(entries_.at(id).turns > 0);
-    if (--entries_[id].turns == 0) --begun_;
 }
 
 void fault_inventory::note_tried(point_id id) {

@@ -23,14 +23,6 @@ struct fault_point {
     auto operator<=>(const fault_point&) const = default;
 };
 
-/// How soon a point gets its turn among those that have had equally many.
-struct point_rank {
-    std::uint32_t weight = 1;  ///< at least 1
-    /// Whether only trials with a fault have shown the class. Tests seldom reach such code.
-    bool follows_fault = false;
-    bool is_divided = true;  ///< false: the other parts of its search will not meet it
-};
-
 /// The fault points that the trials of a search have shown, and what each has had. Actors and
 /// programs differ in their classes of site and in how they place a fault, not in this. The output
 /// depends only on the sequence of calls.
@@ -45,7 +37,7 @@ class fault_inventory {
     void remember(search_memory&) const;
 
     /// Returns the earlier id if the point is known.
-    point_id add(const fault_point&, point_rank);
+    point_id add(const fault_point&);
     [[nodiscard]] std::size_t size() const { return entries_.size(); }
 
     /// Chooses among the eligible points one that has had the fewest turns, and counts its turn.
@@ -55,17 +47,13 @@ class fault_inventory {
     /// Which of `count` > 0 occurrences the point's latest turn should have.
     [[nodiscard]] std::size_t occurrence_of(point_id, std::size_t count) const;
 
-    /// Counts a turn that another inventory has chosen.
+    /// Counts a turn that the caller has chosen.
     void count_turn(point_id);
-    /// Takes back a turn whose fault has not reached the point.
-    void return_turn(point_id);
 
     /// A fault has acted at the point.
     void note_tried(point_id);
     [[nodiscard]] bool is_tried(point_id id) const { return entries_.at(id).is_tried; }
     [[nodiscard]] bool is_complete() const { return tried_ == entries_.size(); }
-    /// Whether some point has not had a turn.
-    [[nodiscard]] bool has_new_points() const { return begun_ < entries_.size(); }
 
     /// How many points only earlier searches have tried.
     [[nodiscard]] std::uint64_t earlier_points() const { return earlier_.size() - tried_again_; }
@@ -74,7 +62,6 @@ class fault_inventory {
 
    private:
     struct entry {
-        point_rank rank;
         std::uint32_t turns = 0;
         std::uint32_t phase = 0;  ///< where its first turn is among the occurrences, of 2^32
         bool is_tried = false;
@@ -83,7 +70,6 @@ class fault_inventory {
 
     std::map<fault_point, point_id> ids_;
     std::vector<entry> entries_;
-    std::size_t begun_ = 0;  // entries with a turn
     std::size_t tried_ = 0;
     std::map<fault_point, std::uint32_t> earlier_;  // with their turns
     std::size_t tried_again_ = 0;                   // of those

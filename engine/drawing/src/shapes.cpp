@@ -1,5 +1,3 @@
-// The choice among shapes. `partita explore --json` has the counters of each.
-
 #include "shapes.hpp"
 
 #include <algorithm>
@@ -29,10 +27,8 @@ trial_source::trial_source(const application& app, const application_reference& 
               .options = options,
               .undisturbed = undisturbed_},
       shapes_(options.is_floor ? floor_of(search_) : shapes_of(search_)),
-      examiner_(std::make_unique<examiner>(search_)),
-      random_(mix_bits(options.seed ^ name_hash("shapes"))) {
+      examiner_(std::make_unique<examiner>(search_)) {
     for (const std::string_view each : shapes_->names()) counts_.push_back({std::string(each)});
-    counts_.push_back({"another world"});
 }
 
 trial_source::~trial_source() = default;
@@ -55,32 +51,9 @@ std::optional<drawn_trial> trial_source::next_survey() {
     return survey;
 }
 
-/// New behaviour is only a hint at bugs, so it at most halves or doubles a weight.
-std::uint64_t trial_source::payoff_percent(const shape_counts& counts) const {
-    constexpr std::uint64_t whole = 100;
-    constexpr std::uint64_t prior = 4 * whole;  // as if the shape had four findings, as expected
-    __extension__ using wide = unsigned __int128;
-    const auto expected = static_cast<std::uint64_t>(static_cast<wide>(whole * drawn_.fresh) *
-                                                     counts.work / (drawn_.work + 1));
-    return std::clamp(whole * (whole * counts.fresh + prior) / (expected + prior), whole / 2,
-                      2 * whole);
-}
-
 drawn_trial trial_source::draw() {
     if (auto trial = examiner_->take_given()) return std::move(*trial);
-    weights_.clear();
-    shapes_->weigh(weights_);
-    PARTITA_ASSERT(weights_.size() + 1 == counts_.size());
-    sums_.clear();
-    std::uint64_t total = 0;
-    for (std::size_t index = 0; index < weights_.size(); ++index) {
-        if (weights_[index] != 0) total += weights_[index] * payoff_percent(counts_[index]);
-        sums_.push_back(total);
-    }
-    std::optional<std::size_t> chosen;
-    if (total != 0) chosen = std::ranges::upper_bound(sums_, random_.below(total)) - sums_.begin();
-    drawn_trial trial = shapes_->draw(chosen);
-    trial.shape = chosen.value_or(weights_.size());
+    drawn_trial trial = shapes_->draw();
     examiner_->consider(trial);
     return trial;
 }

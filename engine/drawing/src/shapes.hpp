@@ -27,10 +27,11 @@ struct drawn_trial {
     wanted contents = wanted::tally;
     std::any intent{};       ///< what its shape_table wants to know when it learns from the trial
     std::uint64_t cost = 1;  ///< about how many usual trials take as long
-    bool is_spare = false;   ///< see spare_trials
-    std::uint64_t drawn_after = 0;   ///< this many reports; the search sets it
-    std::ptrdiff_t added_steps = 0;  ///< at its end, by an examination
-    bool is_altered = false;         ///< its examination has changed a fault or a call
+    bool is_examinable = true;
+    std::uint64_t drawn_after = 0;  ///< this many reports; the search sets it
+    bool keeps_calls = false;       ///< its examination may change none
+    bool needs_restart = false;     ///< it gets at least the restarts of an examination
+    bool is_altered = false;        ///< its examination has changed a fault or a call
     bool is_given = false;  ///< the given schedule with an examination, which no table has drawn
 };
 
@@ -42,19 +43,7 @@ struct trial_worth {
     bool disturbs_first_start = false;  ///< its only fault was in the very first start of a server
 };
 
-/// Trials that depend on no report but the first. Later draws take them in order, so workers that
-/// have nothing else to do can run them early.
-class spare_trials {
-   public:
-    /// The next ones, or fewer towards their end. Calls have no effect on the search.
-    [[nodiscard]] virtual std::vector<const schedule*> peek(std::size_t count) = 0;
-
-   protected:
-    ~spare_trials() = default;
-};
-
-/// The ways in which a kind of system draws schedules: a table of *shapes* and their generators.
-/// This is the part of the seam (see system_kind.hpp) that a random search uses. The output depends
+/// Draws schedules. Each belongs to a *shape*, under which a result counts it. The output depends
 /// only on the seed and the sequence of calls.
 class shape_table {
    public:
@@ -65,20 +54,18 @@ class shape_table {
     /// The arguments are the totals so far.
     [[nodiscard]] virtual std::optional<drawn_trial> next_survey(const shape_counts& drawn,
                                                                  const shape_counts& surveys) = 0;
-    /// Call once before each draw. Appends the weight of each shape, or 0 if it does not apply.
-    virtual void weigh(std::vector<std::uint32_t>& weights) = 0;
-    /// Requires: the shape has a weight. Without one, draws another world without faults.
-    [[nodiscard]] virtual drawn_trial draw(std::optional<std::size_t> shape) = 0;
+    /// Sets drawn_trial::shape.
+    [[nodiscard]] virtual drawn_trial draw() = 0;
     virtual trial_worth learn(const drawn_trial&, const trial_report&) = 0;
     /// Sets the members that describe the generators.
     virtual void report(explore_outcome&) const = 0;
 
-    /// Null unless most draws build on single earlier trials. The search then learns from each
-    /// report before long, however cheap the trials are.
-    spare_trials* spares = nullptr;
+    /// Whether draws build on single earlier trials, so that the search should learn from each
+    /// soon.
+    bool builds_on_trials = false;
 };
 
-/// The table for the application; defined in engine/drawing/src/programs.
+/// The default search.
 [[nodiscard]] std::unique_ptr<shape_table> shapes_of(const search_setting&);
 
 /// The table for explore_options::is_floor.
@@ -86,8 +73,8 @@ class shape_table {
 
 class examiner;
 
-/// Draws the trials of a random search. A shape's share rises and falls with the new behaviour that
-/// it shows for its work. The output depends only on the seed and the sequence of calls.
+/// Draws the trials of a random search. The output depends only on the seed and the sequence of
+/// calls.
 class trial_source {
    public:
     /// The arguments must outlive this. Requires: the reference's parameters are valid.
@@ -100,7 +87,7 @@ class trial_source {
     [[nodiscard]] drawn_trial first() const { return {undisturbed_}; }
     /// Whether trials have had faults, so that there are others to run next to a survey.
     [[nodiscard]] bool has_drawn() const { return drawn_.trials != 0; }
-    [[nodiscard]] spare_trials* spares() const { return shapes_->spares; }
+    [[nodiscard]] bool builds_on_trials() const { return shapes_->builds_on_trials; }
     /// Returns a trial to run with wanted::survey, if one is due.
     [[nodiscard]] std::optional<drawn_trial> next_survey();
     [[nodiscard]] drawn_trial draw();
@@ -110,18 +97,13 @@ class trial_source {
     void report(explore_outcome&) const;
 
    private:
-    [[nodiscard]] std::uint64_t payoff_percent(const shape_counts&) const;
-
     schedule undisturbed_;
     search_setting search_;
     std::unique_ptr<shape_table> shapes_;
     std::unique_ptr<examiner> examiner_;
-    std::vector<shape_counts> counts_;  // by shape, and then those of "another world"
+    std::vector<shape_counts> counts_;  // by shape
     shape_counts drawn_;                // their sum
     shape_counts surveys_{"survey"};
-    std::vector<std::uint32_t> weights_;  // reused by draw()
-    std::vector<std::uint64_t> sums_;     // the same
-    random_source random_;
 };
 
 }  // namespace partita::detail

@@ -49,9 +49,9 @@ void trial_window::suspend() {
 /// A single worker keeps to the order of the reports, because the search may end at any of them.
 void trial_window::expect(entry& each) {
     if (workers_ == nullptr) return;
-    // When these two are expected depends on the workers. As spares, they do not shift the sample
+    // When late trials are expected depends on the workers. As spares, they do not shift the sample
     // of trials that is checked for determinism.
-    if (each.is_late || each.trial.is_spare)
+    if (each.is_late)
         each.ahead = workers_->expect(each.trial.schedule, each.trial.contents, urgency::spare);
     if (each.is_late && workers_->workers() == 1) return;
     each.ahead = workers_->expect(each.trial.schedule, each.trial.contents, urgency::in_turn);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <partita/faults/generators.hpp>
 #include <partita/runtime/child_port.hpp>
 #include <partita/text/number.hpp>
 
@@ -27,14 +28,15 @@ inline constexpr own_word child_word{.shown = "[N|NAME]",
     return children != nullptr && context.machine->is_running() && children->has_children();
 }
 
-[[nodiscard]] inline bool suits_children(const moment& place) { return place.has_children; }
+[[nodiscard]] inline bool suits_children(const moment& place) {
+    return place.has_children && suits_every_moment(place);
+}
 
 /// A step for one of the first few, or for the one that has run last.
 [[nodiscard]] inline fault_step child_step(const placement_draw& draw) {
     constexpr std::uint64_t ranks = 8;
     fault_step line = node_step(draw.kind, draw.place.node);
-    if (draw.random.chance(2, 3))
-        line.arguments.push_back(std::to_string(1 + draw.random.below(ranks)));
+    if (*gen::coin()) line.arguments.push_back(std::to_string(*gen::between(1, ranks)));
     return line;
 }
 

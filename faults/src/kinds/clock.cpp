@@ -2,6 +2,7 @@
 #include <limits>
 
 #include <partita/faults/gaps.hpp>
+#include <partita/faults/generators.hpp>
 #include <partita/faults/kind.hpp>
 #include <partita/faults/nemesis.hpp>
 #include <partita/faults/placement.hpp>
@@ -156,25 +157,22 @@ std::vector<search_gap> clock_gaps(const fault_plan&) {
     return {{gap_subject::argument, "clocks that run fast or slow", "skew"}};
 }
 
-/// The clock is corrected after a few seconds, which is a jump in the other direction.
+/// The clock is corrected after a while, which is a jump in the other direction.
 placed_fault place_clock_jump(const placement_draw& draw) {
     using namespace std::chrono_literals;
-    const std::string sign = draw.random.chance(2, 3) ? "+" : "-";
+    if (*gen::coin()) return *gen::any_step(draw);
+    const std::string sign = *gen::coin() ? "+" : "-";
     const std::string shift = sign + to_text(draw.length().value());
     return {draw.place.time + 1us, fault_step{"clock", {draw.place.node.name(), shift}},
-            1s * draw.random.between(1, 5)};
+            draw.wanted_length};
 }
 
-constexpr fault_placement clock_placement{
-    .name = "clock jump",
-    .weight = 3,
-    .at_moments = {.request = 3, .reply = 3, .message = 2, .heartbeat = 1, .time = 3},
-    .suits = suits_every_moment,
-    .lengths = outlasting_lengths,
-    .nodes_min = 1,
-    .hits_several_nodes = false,
-    .interrupts_recovery = false,
-    .place = place_clock_jump};
+constexpr fault_placement clock_placement{.name = "clock jump",
+                                          .suits = suits_every_moment,
+                                          .nodes_min = 1,
+                                          .hits_several_nodes = false,
+                                          .interrupts_recovery = false,
+                                          .generator = gen::fault_by<place_clock_jump>};
 
 }  // namespace
 

@@ -2,6 +2,7 @@
 #include <iterator>
 
 #include <partita/faults/fault_row.hpp>
+#include <partita/faults/generators.hpp>
 #include <partita/faults/kind.hpp>
 #include <partita/faults/nemesis.hpp>
 #include <partita/faults/placement.hpp>
@@ -142,26 +143,22 @@ constexpr std::array crash_includes{fault_kind::kill};
 
 placed_fault place_power_loss(const placement_draw& draw) {
     placed_fault fault = place_at_node(draw);
-    if (draw.plan.allows(fault_kind::writeback) && draw.random.chance(1, 3))
-        fault.details = draw_kept_changes(draw);
-    // The length is random already, so it can also select every third of the others.
-    const std::uint64_t choice = mix_bits(
-        static_cast<std::uint64_t>((fault.time + fault.length.value_or(duration{0})).count()));
-    if (draw.plan.allows(fault_kind::writeback) && fault.details.empty() && choice % 3 == 0)
-        fault.details = unordered_changes(draw, choice / 3);
-    if (draw.plan.allows(fault_kind::disk_corruption) && draw.random.chance(2, 3))
+    if (draw.plan.allows(fault_kind::writeback) && !*gen::one_in(4))
+        fault.details =
+            *gen::coin() ? draw_kept_changes(draw) : unordered_changes(draw, *gen::seed());
+    if (draw.plan.allows(fault_kind::disk_corruption) && *gen::coin())
         std::ranges::move(draw_damage_at_rest(draw), std::back_inserter(fault.details));
     return fault;
 }
 
-/// Mostly keeps the beginning of each write to the file that is being synced, and otherwise all but
+/// Either keeps the beginning of each write to the file that is being synced, or all but
 /// a part of the last write.
 placed_fault place_torn_write(const placement_draw& draw) {
     placed_fault fault = place_at_node(draw);
     fault.details = draw_torn_changes(draw);
-    if (draw.random.chance(1, 3)) return fault;
-    // Mostly the first page, which a kill can leave too. A sector also tears a single page.
-    const std::string sectors = draw.random.chance(1, 4) ? "1" : "1..8";
+    if (*gen::coin()) return fault;
+    // A kill can leave the first page too. A sector also tears a single page.
+    const std::string sectors = *gen::coin() ? "1" : "1..8";
     for (deviation& each : fault.details) {
         const site_parts site = each.site.parts();
         each.arguments.clear();
@@ -174,33 +171,20 @@ placed_fault place_torn_write(const placement_draw& draw) {
 
 constexpr fault_placement torn_write_placement{
     .name = torn_write_name,
-    .weight = 3,
-    .at_moments = {.sync = 1},
     .suits = [](const moment& it) { return it.unsynced_writes != 0 && !it.site.empty(); },
-    .lengths = {},
     .nodes_min = 1,
     .hits_several_nodes = false,
     .interrupts_recovery = true,
-    .place = place_torn_write,
+    .generator = gen::fault_by<place_torn_write>,
     .is_in_plan = [](const fault_plan& plan) { return plan.allows(fault_kind::writeback); }};
 
 constexpr fault_placement crash_placement{
     .name = "power loss",
-    .weight = 10,
-    .at_moments = {.request = 3,
-                   .reply = 3,
-                   .sync = 5,
-                   .write = 3,
-                   .message = 4,
-                   .heartbeat = 1,
-                   .output = 2,
-                   .time = 1},
     .suits = suits_every_moment,
-    .lengths = restart_lengths,
     .nodes_min = 1,
     .hits_several_nodes = true,
     .interrupts_recovery = true,
-    .place = place_power_loss,
+    .generator = gen::fault_by<place_power_loss>,
     .next = &torn_write_placement,
 };
 

@@ -1,4 +1,5 @@
 #include <partita/faults/fault_row.hpp>
+#include <partita/faults/generators.hpp>
 #include <partita/faults/kind.hpp>
 #include <partita/faults/placement.hpp>
 #include <partita/text/duration.hpp>
@@ -52,26 +53,21 @@ constexpr std::array delay_sizes{duration(std::chrono::seconds(3))};
 placed_fault place_slow_link(const placement_draw& draw) {
     using namespace std::chrono_literals;
     constexpr std::array steps{"egress_delay", "ingress_delay", "link_delay"};
-    constexpr std::array<duration, 6> usual_delays{5ms, 50ms, 300ms, 700ms, 1500ms, 4s};
-    constexpr std::array<duration, 3> lengths{100ms, 1s, 4s};
     const bool has_sizes = !draw.plan.reverses(fault_kind::delay);
-    fault_step slowness{draw.pick(steps), {draw.place.node.name()}};
-    if (draw.random.chance(2, 3)) slowness.arguments.push_back(draw.peer().name());
+    fault_step slowness{gen::pick(steps), {draw.place.node.name()}};
+    if (*gen::coin()) slowness.arguments.push_back(draw.peer().name());
     slowness.arguments.push_back(
-        to_text(has_sizes ? draw.length().value() : draw.pick(usual_delays)));
-    return {draw.just_before(), slowness, draw.pick(lengths)};
+        to_text(has_sizes ? draw.length().value()
+                          : *gen::magnitude(draw.wanted_length / 64, draw.wanted_length)));
+    return {draw.just_before(), slowness, draw.wanted_length};
 }
 
-constexpr fault_placement delay_placement{
-    .name = "slow link",
-    .weight = 3,
-    .at_moments = {.request = 2, .message = 6, .heartbeat = 2, .output = 1, .time = 1},
-    .suits = suits_every_moment,
-    .lengths = outlasting_lengths,
-    .nodes_min = 2,
-    .hits_several_nodes = false,
-    .interrupts_recovery = false,
-    .place = place_slow_link};
+constexpr fault_placement delay_placement{.name = "slow link",
+                                          .suits = suits_every_moment,
+                                          .nodes_min = 2,
+                                          .hits_several_nodes = false,
+                                          .interrupts_recovery = false,
+                                          .generator = gen::fault_by<place_slow_link>};
 
 }  // namespace
 

@@ -1,5 +1,6 @@
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/gaps.hpp>
+#include <partita/faults/generators.hpp>
 #include <partita/faults/kind.hpp>
 #include <partita/faults/nemesis.hpp>
 #include <partita/faults/placement.hpp>
@@ -122,60 +123,59 @@ placed_fault place_disk_error(const placement_draw& draw, const char* verb, cons
 placed_fault place_full_disk(const placement_draw& draw) {
     placed_fault fault = place_disk_error(draw, "fill", "full_disk");
     auto* const line = std::get_if<deviation>(&fault.line);
-    if (line != nullptr && draw.random.chance(1, 2)) line->arguments = {"pages", "1"};
+    if (line != nullptr && *gen::coin()) line->arguments = {"pages", "1"};
     return fault;
 }
 
 bool has_disk_errors(const fault_plan& plan) { return !plan.has_only_slow_disks; }
 
-constexpr fault_placement failing_disk_placement{
-    .name = "failing disk",
-    .weight = 3,
-    .at_moments = {.sync = 3, .write = 2},
-    .suits = suits_every_moment,
-    .lengths = {},
-    .nodes_min = 1,
-    .hits_several_nodes = false,
-    .interrupts_recovery = true,
-    .place = [](const placement_draw& it) { return place_disk_error(it, "fail", "failing_disk"); },
-    .is_in_plan = has_disk_errors};
+placed_fault place_failing_disk(const placement_draw& draw) {
+    return place_disk_error(draw, "fail", "failing_disk");
+}
+
+bool suits_disk(const moment& place) {
+    return place.kind == moment_kind::write || place.kind == moment_kind::sync ||
+           place.kind == moment_kind::time;
+}
+
+constexpr fault_placement failing_disk_placement{.name = "failing disk",
+                                                 .suits = suits_disk,
+                                                 .nodes_min = 1,
+                                                 .hits_several_nodes = false,
+                                                 .interrupts_recovery = true,
+                                                 .generator = gen::fault_by<place_failing_disk>,
+                                                 .is_in_plan = has_disk_errors};
 
 constexpr fault_placement full_disk_placement{
     .name = "full disk",
-    .weight = 4,
-    .at_moments = {.write = 1},
     .suits =
         [](const moment& it) {
-            return it.site.empty() || is_site_of(site_place::writing, it.site.parts());
+            return it.kind == moment_kind::time || is_site_of(site_place::writing, it.site.parts());
         },
-    .lengths = {},
     .nodes_min = 1,
     .hits_several_nodes = false,
     .interrupts_recovery = true,
-    .place = place_full_disk,
+    .generator = gen::fault_by<place_full_disk>,
     .is_in_plan = has_disk_errors,
     .next = &failing_disk_placement};
 
 placed_fault place_slowness(const placement_draw& draw) {
     using namespace std::chrono_literals;
     const duration length = draw.length().value();
-    if (length >= 100ms && !draw.place.site.empty()) return draw.at_site("slow", "by", length);
-    // A little slowness matters only if it lasts.
-    return {draw.just_before(), fault_step{"slow_disk", {draw.place.node.name(), to_text(length)}},
-            2s};
+    if (!draw.place.site.empty()) return draw.at_site("slow", "by", length);
+    const bool is_free = draw.plan.sizes.at(static_cast<std::size_t>(draw.kind)).empty();
+    const duration delay = is_free ? *gen::magnitude(1ms, length) : length;
+    return {draw.place.time, fault_step{"slow_disk", {draw.place.node.name(), to_text(delay)}},
+            draw.wanted_length};
 }
 
 constexpr fault_placement disk_placement{
     .name = "slow disk",
-    .weight = 8,
-    .at_moments = {.sync = 5, .write = 1},
-    .suits = suits_every_moment,
-    .lengths =
-        {.up_to_100ms = 3, .up_to_1200ms = 1, .up_to_5s = 4, .up_to_12s = 10, .up_to_30s = 2},
+    .suits = suits_disk,
     .nodes_min = 1,
     .hits_several_nodes = false,
     .interrupts_recovery = false,
-    .place = place_slowness,
+    .generator = gen::fault_by<place_slowness>,
     .next = &full_disk_placement,
 };
 

@@ -2,6 +2,7 @@
 #include <vector>
 
 #include <partita/faults/gaps.hpp>
+#include <partita/faults/generators.hpp>
 #include <partita/faults/kind.hpp>
 #include <partita/faults/nemesis.hpp>
 #include <partita/faults/placement.hpp>
@@ -142,16 +143,16 @@ std::vector<deviation> draw_damage_at_rest(const placement_draw& draw) {
             files.emplace_back(each.site.parts().object());
     }
     if (files.empty()) return {};
-    const std::string file = draw.pick(files) + " #1";
+    const std::string file = gen::pick(files) + " #1";
     std::vector<const site_form*> forms;
     for (const site_form& each : disk_corruption_sites) {
         if (each.place == site_place::at_rest) forms.push_back(&each);
     }
-    const site_form& form = *draw.pick(forms);
+    const site_form& form = *gen::pick(forms);
     deviation line{
         std::string(form.verb), site_label(draw.place.node.name() + " at rest " + file), {}};
     if (!form.keyword.empty())
-        line.arguments = {std::string(form.keyword), std::to_string(draw.random.below(number_max))};
+        line.arguments = {std::string(form.keyword), std::to_string(*gen::between(0, number_max))};
     return {line};
 }
 

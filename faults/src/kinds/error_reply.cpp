@@ -1,4 +1,5 @@
 #include <partita/faults/gaps.hpp>
+#include <partita/faults/generators.hpp>
 #include <partita/faults/kind.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/text/duration.hpp>
@@ -118,11 +119,11 @@ std::vector<search_gap> error_reply_gaps(const fault_plan&) {
 }
 
 placed_fault place_error_reply(const placement_draw& draw) {
-    const proxy_fault fault = draw.random.chance(1, 2) ? proxy_fault::reject : proxy_fault::replace;
-    const std::optional<duration> length = draw.random.chance(1, 3) ? draw.length() : duration{0};
+    const proxy_fault fault = *gen::coin() ? proxy_fault::reject : proxy_fault::replace;
+    const std::optional<duration> length = *gen::coin() ? draw.length() : duration{0};
     placed_fault placed = draw.at_site(verb_of(fault), "for", length);
     std::vector<std::string>& words = std::get<deviation>(placed.line).arguments;
-    words.insert(words.begin(), {"with", draw.pick(searched_statuses(fault))});
+    words.insert(words.begin(), {"with", gen::pick(searched_statuses(fault))});
     return placed;
 }
 
@@ -134,14 +135,11 @@ constexpr std::array error_reply_sentences{
     fault_sentence{"override", "", " handles the call, but a proxy answers with an error"}};
 
 constexpr fault_placement error_reply_placement{.name = "error reply",
-                                                .weight = 6,
-                                                .at_moments = {.message = 5, .heartbeat = 1},
                                                 .suits = suits_http_call,
-                                                .lengths = outlasting_lengths,
                                                 .nodes_min = 2,
                                                 .hits_several_nodes = false,
                                                 .interrupts_recovery = false,
-                                                .place = place_error_reply};
+                                                .generator = gen::fault_by<place_error_reply>};
 
 }  // namespace
 

@@ -1,3 +1,4 @@
+#include <partita/faults/generators.hpp>
 #include <partita/faults/kind.hpp>
 
 #include "programs.hpp"
@@ -50,21 +51,11 @@ constexpr std::array freeze_sentences{
 
 constexpr fault_placement freeze_placement{
     .name = "freeze",
-    .weight = 14,
-    .at_moments = {.request = 4,
-                   .reply = 2,
-                   .sync = 1,
-                   .write = 1,
-                   .message = 8,
-                   .heartbeat = 1,
-                   .output = 2,
-                   .time = 8},
     .suits = suits_every_moment,
-    .lengths = outlasting_lengths,
     .nodes_min = 1,
     .hits_several_nodes = true,
     .interrupts_recovery = false,
-    .place = place_at_node,
+    .generator = gen::fault_by<place_at_node>,
 };
 
 }  // namespace

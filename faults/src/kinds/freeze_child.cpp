@@ -1,3 +1,4 @@
+#include <partita/faults/generators.hpp>
 #include <partita/faults/kind.hpp>
 
 #include "children.hpp"
@@ -61,26 +62,16 @@ constexpr std::array freeze_child_sentences{
     fault_sentence{"end freeze_child", "the child processes of ", " continue (SIGCONT)"}};
 
 placed_fault place_child_freeze(const placement_draw& draw) {
-    if (!draw.place.site.empty() && draw.random.chance(3, 4)) return place_at_node(draw);
+    if (!draw.place.site.empty() && *gen::coin()) return place_at_node(draw);
     return {draw.place.time, child_step(draw), draw.length()};
 }
 
 constexpr fault_placement freeze_child_placement{.name = "freeze of a child",
-                                                 .weight = 5,
-                                                 .at_moments = {.request = 2,
-                                                                .reply = 1,
-                                                                .sync = 2,
-                                                                .write = 2,
-                                                                .message = 4,
-                                                                .heartbeat = 1,
-                                                                .output = 1,
-                                                                .time = 3},
                                                  .suits = suits_children,
-                                                 .lengths = outlasting_lengths,
                                                  .nodes_min = 1,
                                                  .hits_several_nodes = false,
                                                  .interrupts_recovery = false,
-                                                 .place = place_child_freeze};
+                                                 .generator = gen::fault_by<place_child_freeze>};
 
 }  // namespace
 

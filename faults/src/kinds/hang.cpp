@@ -1,3 +1,4 @@
+#include <partita/faults/generators.hpp>
 #include <partita/faults/kind.hpp>
 
 #include "programs.hpp"
@@ -34,16 +35,14 @@ constexpr fault_effect hang_effect{
 constexpr std::array hang_sentences{
     fault_sentence{"hang", "", " handles the call, but its reply never arrives"}};
 
-constexpr fault_placement hang_placement{
-    .name = "hang",
-    .weight = 1,
-    .at_moments = {.message = 5, .heartbeat = 1},
-    .suits = suits_http_call,
-    .lengths = {},
-    .nodes_min = 2,
-    .hits_several_nodes = false,
-    .interrupts_recovery = false,
-    .place = [](const placement_draw& draw) { return draw.at_site("hang"); }};
+placed_fault place_hang(const placement_draw& draw) { return draw.at_site("hang"); }
+
+constexpr fault_placement hang_placement{.name = "hang",
+                                         .suits = suits_http_call,
+                                         .nodes_min = 2,
+                                         .hits_several_nodes = false,
+                                         .interrupts_recovery = false,
+                                         .generator = gen::fault_by<place_hang>};
 
 }  // namespace
 

@@ -1,4 +1,5 @@
 #include <partita/faults/gaps.hpp>
+#include <partita/faults/generators.hpp>
 #include <partita/faults/kind.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/number.hpp>
@@ -114,10 +115,9 @@ placed_fault place_kill(const placement_draw& draw) {
     constexpr std::array cuts{"1", "half", "half"};
     placed_fault fault = place_at_node(draw);
     auto* const line = std::get_if<deviation>(&fault.line);
-    if (line == nullptr || !is_site_of(site_place::writing, line->site.parts()) ||
-        draw.random.chance(1, 3))
+    if (line == nullptr || !is_site_of(site_place::writing, line->site.parts()) || *gen::coin())
         return fault;
-    line->arguments.insert(line->arguments.begin(), {"pages", draw.pick(cuts)});
+    line->arguments.insert(line->arguments.begin(), {"pages", gen::pick(cuts)});
     return fault;
 }
 
@@ -135,21 +135,11 @@ constexpr std::array kill_includes{fault_kind::stop};
 
 constexpr fault_placement kill_placement{
     .name = "kill",
-    .weight = 12,
-    .at_moments = {.request = 3,
-                   .reply = 3,
-                   .sync = 4,
-                   .write = 3,
-                   .message = 5,
-                   .heartbeat = 1,
-                   .output = 2,
-                   .time = 1},
     .suits = suits_every_moment,
-    .lengths = restart_lengths,
     .nodes_min = 1,
     .hits_several_nodes = true,
     .interrupts_recovery = true,
-    .place = place_kill,
+    .generator = gen::fault_by<place_kill>,
 };
 
 }  // namespace

@@ -1,3 +1,4 @@
+#include <partita/faults/generators.hpp>
 #include <partita/faults/kind.hpp>
 
 #include "children.hpp"
@@ -55,26 +56,16 @@ constexpr std::array kill_child_sentences{
 placed_fault place_child_kill(const placement_draw& draw) {
     const bool is_at_own_event =
         !draw.place.site.empty() && !draw.place.site.parts().is_at_receive();
-    if (is_at_own_event && draw.random.chance(3, 4)) return draw.at_site("kill_child");
+    if (is_at_own_event && *gen::coin()) return draw.at_site("kill_child");
     return {draw.place.time, child_step(draw), duration{0}};
 }
 
 constexpr fault_placement kill_child_placement{.name = "kill of a child",
-                                               .weight = 12,
-                                               .at_moments = {.request = 2,
-                                                              .reply = 3,
-                                                              .sync = 4,
-                                                              .write = 3,
-                                                              .message = 4,
-                                                              .heartbeat = 1,
-                                                              .output = 2,
-                                                              .time = 4},
                                                .suits = suits_children,
-                                               .lengths = {},
                                                .nodes_min = 1,
                                                .hits_several_nodes = false,
                                                .interrupts_recovery = false,
-                                               .place = place_child_kill};
+                                               .generator = gen::fault_by<place_child_kill>};
 
 }  // namespace
 

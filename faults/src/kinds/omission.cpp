@@ -1,4 +1,5 @@
 #include <partita/faults/fault_row.hpp>
+#include <partita/faults/generators.hpp>
 #include <partita/faults/kind.hpp>
 #include <partita/faults/placement.hpp>
 
@@ -64,23 +65,20 @@ constexpr std::array omission_sites{
                       return std::vector{deviation{"delay", site, {"by", "3s"}}};
                   }}};
 
-/// A loss on one link that lasts. The losses of single packets are its other forms.
+/// A loss that lasts. The losses of single packets are its other forms.
 placed_fault place_loss(const placement_draw& draw) {
     constexpr std::array steps{"omission", "send_omission", "receive_omission"};
-    const fault_step loss{draw.pick(steps), {draw.place.node.name(), draw.peer().name()}};
+    fault_step loss{gen::pick(steps), {draw.place.node.name()}};
+    if (*gen::coin()) loss.arguments.push_back(draw.peer().name());
     return {draw.place.time, loss, draw.length()};
 }
 
-constexpr fault_placement omission_placement{
-    .name = "lost packets",
-    .weight = 2,
-    .at_moments = {.request = 2, .reply = 1, .message = 6, .heartbeat = 2, .output = 1, .time = 1},
-    .suits = suits_every_moment,
-    .lengths = outlasting_lengths,
-    .nodes_min = 2,
-    .hits_several_nodes = false,
-    .interrupts_recovery = false,
-    .place = place_loss};
+constexpr fault_placement omission_placement{.name = "lost packets",
+                                             .suits = suits_every_moment,
+                                             .nodes_min = 2,
+                                             .hits_several_nodes = false,
+                                             .interrupts_recovery = false,
+                                             .generator = gen::fault_by<place_loss>};
 
 }  // namespace
 

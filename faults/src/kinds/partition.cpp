@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include <partita/faults/gaps.hpp>
+#include <partita/faults/generators.hpp>
 #include <partita/faults/kind.hpp>
 #include <partita/faults/nemesis.hpp>
 #include <partita/faults/placement.hpp>
@@ -243,32 +244,30 @@ std::vector<search_gap> partition_gaps(const fault_plan&) {
 placed_fault place_cut(const placement_draw& draw) {
     const moment& place = draw.place;
     const std::optional<duration> length = draw.length();
-    // Other groups than one node and the rest can only begin between steps.
-    if (place.site.empty() || (draw.nodes.size() > 2 && draw.random.chance(1, 4))) {
-        const auto bits = static_cast<std::uint32_t>(draw.random.next());
-        const fault_step groups =
-            partition_row.draw({place.node, bits, draw.nodes, draw.plan, {}}).value();
-        std::set<node_id> faulty = draw.faulty;
-        const std::vector<node_id> victims = parse_fault(groups).value().faulty();
-        faulty.insert(victims.begin(), victims.end());
-        const bool is_tolerated = faulty.size() <= draw.plan.tolerance;
-        return {place.time, is_tolerated ? groups : isolation(place.node, draw.nodes), length};
+    // Most cuts are complete, because only those are sure to cause a failover.
+    const bool is_complete = !*gen::one_in(3);
+    if (!place.site.empty())
+        return draw.at_site(is_complete    ? "isolate"
+                            : *gen::coin() ? "mute"
+                                           : "deafen",
+                            "for", length);
+    if (is_complete) return {place.time, isolation(place.node, draw.nodes), length};
+    // A node in neither group reaches both.
+    node_groups groups{{place.node}, {draw.peer()}, {}};
+    for (const node_id each : draw.nodes) {
+        if (each != groups[0].front() && each != groups[1].front())
+            gen::pick(groups).push_back(each);
     }
-    constexpr std::array verbs{"isolate", "isolate", "isolate", "mute", "deafen"};
-    return draw.at_site(draw.pick(verbs), "for", length);
+    groups.pop_back();
+    return {place.time, partition_step(*gen::coin() ? "one_way" : "partition", groups), length};
 }
 
-constexpr fault_placement partition_placement{
-    .name = "partition",
-    .weight = 8,
-    .at_moments =
-        {.request = 3, .reply = 2, .sync = 1, .message = 6, .heartbeat = 2, .output = 2, .time = 1},
-    .suits = suits_every_moment,
-    .lengths = outlasting_lengths,
-    .nodes_min = 2,
-    .hits_several_nodes = false,
-    .interrupts_recovery = false,
-    .place = place_cut};
+constexpr fault_placement partition_placement{.name = "partition",
+                                              .suits = suits_every_moment,
+                                              .nodes_min = 2,
+                                              .hits_several_nodes = false,
+                                              .interrupts_recovery = true,
+                                              .generator = gen::fault_by<place_cut>};
 
 }  // namespace
 

@@ -1,4 +1,5 @@
 #include <partita/faults/fault_row.hpp>
+#include <partita/faults/generators.hpp>
 #include <partita/faults/kind.hpp>
 #include <partita/faults/nemesis.hpp>
 #include <partita/faults/placement.hpp>
@@ -56,21 +57,11 @@ constexpr std::array pause_includes{fault_kind::freeze};
 
 constexpr fault_placement pause_placement{
     .name = "pause",
-    .weight = 4,
-    .at_moments = {.request = 3,
-                   .reply = 2,
-                   .sync = 1,
-                   .write = 1,
-                   .message = 6,
-                   .heartbeat = 2,
-                   .output = 2,
-                   .time = 6},
     .suits = suits_every_moment,
-    .lengths = outlasting_lengths,
     .nodes_min = 1,
     .hits_several_nodes = true,
     .interrupts_recovery = false,
-    .place = place_at_node,
+    .generator = gen::fault_by<place_at_node>,
 };
 
 }  // namespace

@@ -1,3 +1,4 @@
+#include <partita/faults/generators.hpp>
 #include <partita/faults/kind.hpp>
 
 #include "programs.hpp"
@@ -59,14 +60,11 @@ constexpr std::array reboot_includes{fault_kind::crash, fault_kind::kill};
 
 constexpr fault_placement reboot_placement{
     .name = "reboot",
-    .weight = 6,
-    .at_moments = {.request = 2, .sync = 2, .time = 4},
     .suits = suits_every_moment,
-    .lengths = restart_lengths,
     .nodes_min = 1,
     .hits_several_nodes = false,
     .interrupts_recovery = false,
-    .place = place_at_node,
+    .generator = gen::fault_by<place_at_node>,
 };
 
 }  // namespace

@@ -1,3 +1,4 @@
+#include <partita/faults/generators.hpp>
 #include <partita/faults/kind.hpp>
 
 #include "programs.hpp"
@@ -68,14 +69,11 @@ constexpr std::array recreate_includes{fault_kind::stop, fault_kind::kill};
 /// What a deployment loses is there only after some work, and a stop tries the rest.
 constexpr fault_placement recreate_placement{
     .name = "recreate",
-    .weight = 10,
-    .at_moments = {.reply = 4, .sync = 2, .time = 4},
     .suits = suits_every_moment,
-    .lengths = restart_lengths,
     .nodes_min = 1,
     .hits_several_nodes = false,
     .interrupts_recovery = false,
-    .place = place_at_node,
+    .generator = gen::fault_by<place_at_node>,
 };
 
 }  // namespace

@@ -1,3 +1,4 @@
+#include <partita/faults/generators.hpp>
 #include <partita/faults/kind.hpp>
 #include <partita/runtime/reset_port.hpp>
 #include <partita/text/number.hpp>
@@ -56,32 +57,28 @@ constexpr std::array reset_sentences{fault_sentence{"reset", "a connection of ",
 placed_fault place_idle_reset(const placement_draw& draw) {
     const moment& place = draw.place;
     fault_step line{"reset", {place.node.name(), place.peer.name(), "all"}};
-    if (place.connection_rank != 0 && draw.random.chance(5, 6))
+    if (place.connection_rank != 0 && *gen::coin())
         line.arguments.back() = std::to_string(place.connection_rank);
     return {place.time, line, duration{0}};
 }
 
-constexpr fault_placement idle_reset_placement{.name = "reset",
-                                               .weight = 4,
-                                               .at_moments = {.idle = 1},
-                                               .suits = suits_every_moment,
-                                               .lengths = {},
-                                               .nodes_min = 1,
-                                               .hits_several_nodes = false,
-                                               .interrupts_recovery = false,
-                                               .place = place_idle_reset};
-
-constexpr fault_placement reset_placement{
+constexpr fault_placement idle_reset_placement{
     .name = "reset",
-    .weight = 7,
-    .at_moments = {.request = 3, .reply = 3, .message = 5, .heartbeat = 1},
-    .suits = suits_stream_data,
-    .lengths = {},
+    .suits = [](const moment& it) { return it.kind == moment_kind::idle; },
     .nodes_min = 1,
     .hits_several_nodes = false,
-    .interrupts_recovery = true,
-    .place = [](const placement_draw& draw) { return draw.at_site("reset"); },
-    .next = &idle_reset_placement};
+    .interrupts_recovery = false,
+    .generator = gen::fault_by<place_idle_reset>};
+
+placed_fault place_reset(const placement_draw& draw) { return draw.at_site("reset"); }
+
+constexpr fault_placement reset_placement{.name = "reset",
+                                          .suits = suits_stream_data,
+                                          .nodes_min = 1,
+                                          .hits_several_nodes = false,
+                                          .interrupts_recovery = true,
+                                          .generator = gen::fault_by<place_reset>,
+                                          .next = &idle_reset_placement};
 
 }  // namespace
 

@@ -1,4 +1,5 @@
 #include <partita/faults/gaps.hpp>
+#include <partita/faults/generators.hpp>
 #include <partita/faults/kind.hpp>
 
 #include "programs.hpp"
@@ -52,22 +53,18 @@ bool suits_received_data(const moment& place) {
 }
 
 placed_fault place_segmentation(const placement_draw& draw) {
-    if (draw.random.chance(1, 3)) return draw.at_site("join");
+    if (*gen::coin()) return draw.at_site("join");
     placed_fault fault = draw.at_site("split");
-    if (draw.random.chance(1, 2)) std::get<deviation>(fault.line).arguments = {"after", "1"};
+    if (*gen::coin()) std::get<deviation>(fault.line).arguments = {"after", "1"};
     return fault;
 }
 
-constexpr fault_placement segmentation_placement{
-    .name = "split or joined data",
-    .weight = 2,
-    .at_moments = {.request = 3, .message = 3, .heartbeat = 1},
-    .suits = suits_received_data,
-    .lengths = {},
-    .nodes_min = 1,
-    .hits_several_nodes = false,
-    .interrupts_recovery = false,
-    .place = place_segmentation};
+constexpr fault_placement segmentation_placement{.name = "split or joined data",
+                                                 .suits = suits_received_data,
+                                                 .nodes_min = 1,
+                                                 .hits_several_nodes = false,
+                                                 .interrupts_recovery = false,
+                                                 .generator = gen::fault_by<place_segmentation>};
 
 }  // namespace
 

@@ -1,3 +1,4 @@
+#include <partita/faults/generators.hpp>
 #include <partita/faults/kind.hpp>
 
 #include "programs.hpp"
@@ -48,21 +49,11 @@ constexpr std::array stop_includes{fault_kind::kill};
 
 constexpr fault_placement stop_placement{
     .name = "stop",
-    .weight = 2,
-    .at_moments = {.request = 3,
-                   .reply = 3,
-                   .sync = 2,
-                   .write = 2,
-                   .message = 4,
-                   .heartbeat = 1,
-                   .output = 2,
-                   .time = 1},
     .suits = suits_every_moment,
-    .lengths = restart_lengths,
     .nodes_min = 1,
     .hits_several_nodes = false,
     .interrupts_recovery = false,
-    .place = place_at_node,
+    .generator = gen::fault_by<place_at_node>,
 };
 
 }  // namespace

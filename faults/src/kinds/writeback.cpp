@@ -5,6 +5,7 @@
 #include <vector>
 
 #include <partita/faults/gaps.hpp>
+#include <partita/faults/generators.hpp>
 #include <partita/faults/kind.hpp>
 #include <partita/faults/nemesis.hpp>
 #include <partita/faults/placement.hpp>
@@ -259,10 +260,10 @@ constinit const fault_row writeback_row{
 std::vector<deviation> draw_kept_changes(const placement_draw& draw) {
     std::vector<deviation> lines;
     for (const moment* const each : changes_before(draw.place, draw.moments)) {
-        if (draw.random.chance(1, 3)) continue;
+        if (*gen::coin()) continue;
         lines.push_back({"keep", each->site, {}});
-        if (is_file_write(each) && draw.random.chance(1, 4))
-            lines.back().arguments = {"sectors", draw.pick(torn_sectors)};
+        if (is_file_write(each) && *gen::coin())
+            lines.back().arguments = {"sectors", gen::pick(torn_sectors)};
     }
     return lines;
 }
@@ -287,7 +288,7 @@ std::vector<deviation> draw_torn_changes(const placement_draw& draw) {
     std::vector<deviation> lines;
     for (const moment* const each : changes) {
         lines.push_back({"keep", each->site, {}});
-        if (each == *last_write) lines.back().arguments = {"sectors", draw.pick(torn_sectors)};
+        if (each == *last_write) lines.back().arguments = {"sectors", gen::pick(torn_sectors)};
     }
     return lines;
 }

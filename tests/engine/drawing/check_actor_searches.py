@@ -48,7 +48,7 @@ class Inventory(unittest.TestCase):
 
     def test_jobs_change_nothing(self) -> None:
         one, two = (explore("payments", "--trials=3000", f"--jobs={it}") for it in (1, 2))
-        self.assertIn("fault point", one["tested"]["shapes"])
+        self.assertIn("sweep", one["tested"]["shapes"])
         self.assertEqual((one["digest"], one["tested"]), (two["digest"], two["tested"]))
 
 

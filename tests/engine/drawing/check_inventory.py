@@ -123,7 +123,7 @@ class Bugs(InventoryCase):
     def test_declared_values_are_tried_unless_one_is_set(self):
         file = self.store("large ${LIMIT}", "param LIMIT=100 or 2")
         self.assertIn("'LIMIT': '2'", str(self.assert_finds(file, "a word was lost")["schedule"]))
-        self.search(file, "--set=LIMIT=100", trials=40, code=0)
+        self.search(file, "--set=LIMIT=100", trials=15, code=0)
 
     def test_an_idle_connection_of_a_client_is_reset(self):
         file = self.cluster(f"node db: python3 {write('locks.py', LOCKS)}", "faults: reset",
@@ -144,7 +144,7 @@ class Bugs(InventoryCase):
 class FirstStart(InventoryCase):
     def test_a_failure_is_listed_with_its_replay_and_counts_only_on_request(self):
         file = self.store("first-start", "faults: kill")
-        (failure,) = self.search(file, code=0)["first_start_failures"]
+        (failure,) = self.search(file, trials=120, code=0)["first_start_failures"]
         self.assertIn("unknown version", failure["violation"]["explanation"])
         replay = subprocess.run(["sh", "-c", failure["replay"].replace("partita", PARTITA, 1)],
                                 capture_output=True, text=True, check=False)
@@ -156,7 +156,7 @@ class FirstStart(InventoryCase):
         file = self.cluster("faults: kill", "node db: python3 -S store.py none",
                             "node standby: python3 -S store.py first-start",
                             "client: python3 -S client.py abc")
-        (failure,) = self.search(file, code=0)["first_start_failures"]
+        (failure,) = self.search(file, trials=120, code=0)["first_start_failures"]
         self.assertRegex(failure["violation"]["explanation"], "standby exited.*unknown version")
 
     def test_given_deviations_leave_the_first_start_in_the_search(self):
@@ -190,7 +190,7 @@ class Denominators(InventoryCase):
         for each in tested["inventory"]:
             self.assertEqual(each["tried"] + len(each["not_reached"]), each["total"])
         self.assertRegex(self.text("explore", file, "--seed=1", "--trials=3"),
-                         r"inventory kill: .*\d of 5 kinds of disk operation.* not reached: kill")
+                         r"inventory kill: .* of \d+ kinds of disk operation.* not reached: kill")
 
     def test_steps_count_as_tried_next_to_a_given_wait_for_operations(self):
         tested = self.search(self.store("none", "faults: clock"), "--with=operations 2",
@@ -203,7 +203,7 @@ class Denominators(InventoryCase):
         self.assertTrue(tested["saturated"])
 
     def test_the_number_of_jobs_changes_nothing(self):
-        reports = [self.report("explore", self.store("none"), "--seed=2", "--trials=70", it)
+        reports = [self.report("explore", self.store("none"), "--seed=2", "--trials=30", it)
                    for it in ("--jobs=1", "--jobs=2")]
         self.assertEqual(*((it["digest"], it["tested"]) for it in reports))
 

@@ -13,7 +13,7 @@ TEST(fault_inventory, each_point_has_a_turn_before_any_has_another) {
     fault_inventory points;
     random_source random(1);
     for (std::uint32_t each = 1; each <= 20; ++each)
-        points.add({"kill", "requests", std::to_string(each)}, {.weight = each * each});
+        points.add({"kill", "requests", std::to_string(each)});
     for (int round = 0; round < 3; ++round) {
         std::set<std::size_t> chosen;
         for (int turn = 0; turn < 20; ++turn) chosen.insert(points.take_turn(random).value());
@@ -21,20 +21,10 @@ TEST(fault_inventory, each_point_has_a_turn_before_any_has_another) {
     }
 }
 
-TEST(fault_inventory, a_point_that_follows_a_fault_comes_first) {
-    fault_inventory points;
-    random_source random(1);
-    points.add({"kill", "requests", "usual"}, {.weight = 1'000});
-    const auto rare = points.add({"kill", "requests", "rare"}, {.follows_fault = true});
-    EXPECT_EQ(points.take_turn(random), rare);
-    points.return_turn(rare);
-    EXPECT_EQ(points.take_turn(random), rare);
-}
-
 TEST(fault_inventory, repeats_are_spread_over_the_occurrences) {
     fault_inventory points;
     random_source random(1);
-    points.add({"kill", "requests", "only"}, {});
+    points.add({"kill", "requests", "only"});
     std::set<std::size_t> fifths;
     for (int turn = 0; turn < 8; ++turn)
         fifths.insert(points.occurrence_of(points.take_turn(random).value(), 100) / 20);
@@ -45,16 +35,16 @@ TEST(fault_inventory, a_later_search_begins_with_the_points_that_are_left) {
     const fault_point old_point{"kill", "requests", "old"};
     fault_inventory first;
     random_source random(1);
-    first.add(old_point, {});
+    first.add(old_point);
     first.note_tried(first.take_turn(random).value());
-    first.add({"kill", "requests", "only seen"}, {});
+    first.add({"kill", "requests", "only seen"});
     search_memory memory;
     first.remember(memory);
 
     fault_inventory second;
     second.recall(memory, {});
-    second.add(old_point, {.weight = 1'000});
-    const auto left = second.add({"kill", "requests", "new"}, {});
+    second.add(old_point);
+    const auto left = second.add({"kill", "requests", "new"});
     EXPECT_EQ(second.take_turn(random), left);
     EXPECT_EQ(second.earlier_points(), 1U);
     EXPECT_THAT(second.counts().at(0).not_reached, testing::ElementsAre("new", "only seen"));
@@ -67,7 +57,7 @@ TEST(fault_inventory, the_parts_of_a_search_begin_with_different_points) {
         random_source random(1);
         points.recall({}, {part, 2});
         for (int each = 0; each < 100; ++each)
-            points.add({"kill", "requests", std::to_string(each)}, {});
+            points.add({"kill", "requests", std::to_string(each)});
         for (int turn = 0; turn < 30; ++turn) chosen.insert(points.take_turn(random).value());
     }
     EXPECT_EQ(chosen.size(), 60U);

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "actors/actor_sites.hpp"
 #include "sample_trials.hpp"
 
 namespace partita::measured_trial_test {
@@ -104,7 +105,11 @@ TEST(measured_trial, a_deviation_has_the_time_of_its_site) {
     schedule input;
     input.deviations = {{"kill", site_label("n1 at sync log #2"), {}},
                         {"kill", site_label("n1 at sync log #3"), {}}};
-    EXPECT_THAT(measure(replicated_write(), input).deviation_times,
+    trial_report report = report_of(replicated_write());
+    report.met = {true, false};
+    report.tally.timeline.deviation_times = {15ms, 0ms};
+    detail::actor_sites sites;
+    EXPECT_THAT(measure_trial(of_programs(), input, report, servers(), sites).deviation_times,
                 ElementsAre(15ms, duration::max()));
 }
 

@@ -127,10 +127,10 @@ class Claims(SearchCase):
         self.assertIn("resets of connections, which have no place here", text)
 
     def test_the_time_without_faults_is_named_and_steps_extend_the_search(self):
-        file = self.store("faults: kill", delay=100)
+        file = self.store("faults: kill", delay=1000)
         report = self.search(file, "--trials=30")
-        self.assertRegex(self.not_tried(report), "a first fault after 66s")
-        self.search(file, "--trials=200", "--with=sleep 105", code=1)
+        self.assertRegex(self.not_tried(report), r"a first fault after \d+m?s")
+        self.search(file, "--trials=200", "--with=sleep 1005", code=1)
 
     def test_the_usual_kinds_by_name_are_the_default_search(self):
         default = self.search(self.idle(), "--trials=12")

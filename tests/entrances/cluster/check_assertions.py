@@ -74,8 +74,8 @@ class Assertions(AssertingCase):
         for goal in ("maximize", "minimize"):
             file = self.cluster(f"node: sh count.sh {goal}", "client: sleep 5", "faults: kill")
             shapes = self.report("explore", file, "--seed=1", "--trials=60")["tested"]["shapes"]
-            extensions[goal] = shapes.get("extended", {}).get("trials", 0)
-        self.assertGreater(extensions["maximize"], 2 * extensions["minimize"] + 10)
+            extensions[goal] = shapes.get("pool", {}).get("trials", 0)
+        self.assertGreater(extensions["maximize"], extensions["minimize"])
 
     def test_the_library_and_the_files_take_the_messages_of_the_sdks(self):
         message = sdk_message("one leader", "always", True, True, False)

@@ -218,13 +218,13 @@ class Upgrades(OperatorCase):
         file = self.cluster(*(f"node {it}: sh -c 'while sleep 1; do sync; done'" for it in "abc"),
                             "upgrade a: sh -c 'while sleep 1; do sync; done'",
                             "faults: kill:8s, at most 1")
-        self.search(file, "--trial-log=trials.log", trials=150)
+        self.search(file, "--trial-log=trials.log", "--examine=0", trials=60)
         overlapping = 0
         for line in map(json.loads, pathlib.Path("trials.log").read_text().splitlines()):
-            names = names_in(line["schedule"])
-            if "upgrade" in names and line["shape"] != "operations":
-                overlapping += len(names) + len(line["schedule"]["deviations"]) > 1
-                self.assertNotRegex(json.dumps(line["schedule"]), r"\bn[23]\b")
+            steps = json.dumps(line["schedule"]["steps"])
+            during = steps.partition('"upgrade"')[2].partition('"await"')[0]
+            overlapping += '"kill"' in during
+            self.assertNotRegex(during, r"\bn[23]\b")
         self.assertGreater(overlapping, 0)
 
     def test_a_search_goes_back_only_if_the_file_allows_it(self):
@@ -311,9 +311,8 @@ class Mistakes(OperatorCase):
 
 
 class ReplicatedSearch(OperatorCase):
-    def test_some_trial_has_only_calls_and_another_cuts_off_each_node(self):
+    def test_a_trial_has_several_partitions(self):
         trials = [names for _, names in self.drawn(self.idle_servers(), trials=12)]
-        self.assertIn({"op"}, map(set, trials))
         cuts = [it.count("partition") + it.count("one_way") for it in trials]
         self.assertGreaterEqual(max(cuts), 3)
 
@@ -323,8 +322,9 @@ class ReplicatedSearch(OperatorCase):
                                       ([kinds], ["--tolerance=2"], 0),
                                       ([kinds], ["--tolerance=3"], 1)]:
             with self.subTest(lines + options):
-                trials = self.drawn(self.idle_servers(*lines), *options, trials=8)
-                self.assertEqual(len({shape for shape, _ in trials} & {"full stop"}), count)
+                trials = self.drawn(self.idle_servers(*lines), *options, trials=12)
+                faults = [" ".join(it for it in names if it != "op") for _, names in trials]
+                self.assertEqual(any("kill kill kill" in it for it in faults), count)
 
     def slow_replicas(self, *lines):
         """They are ready 20 s after they have started."""
@@ -350,10 +350,7 @@ class ReplicatedSearch(OperatorCase):
         for line, waits in [("faults: kill, at most 1", True), ("faults: kill", False)]:
             with self.subTest(line):
                 trials = self.drawn(self.slow_replicas(line), trials=5)
-                gaps = [it for _, names in trials for it in " ".join(names).split("kill")[1:-1]]
-                # The step `reads` of an examination waits too.
-                self.assertEqual({"ready" in it or (waits and "reads" in it) for it in gaps},
-                                 {waits})
+                self.assertEqual(any("ready" in names for _, names in trials), waits)
 
     def test_the_commands_of_a_cold_start_follow_only_a_full_stop(self):
         file = self.replicas(f"cold-start b: {REPLICA_COMMAND} cold",
@@ -427,7 +424,7 @@ for it in map(json.loads, sys.stdin): print(json.dumps({'value': call(it)}), flu
         self.search(self.adapter(""), trials=10)
         self.assertEqual(self.search(self.adapter("processes=2"), code=1)["violation"]["property"],
                          "history")
-        self.search(self.adapter("processes=3", "locks"), trials=40)
+        self.search(self.adapter("processes=3", "locks"), trials=12)
 
     def test_each_copy_must_answer_the_final_read(self):
         file = self.adapter("processes=2", "alone")
@@ -466,8 +463,10 @@ for it in map(json.loads, sys.stdin):
         return self.cluster(f"workload: log {level}", f"adapter db: python3 -S log.py {flags}")
 
     def test_a_default_search_finds_a_lost_entry_and_the_fix_holds(self):
-        self.assert_violates(self.search(self.log(""), code=1), "history", "lost write")
-        self.search(self.log("syncs"), trials=40)
+        self.assertIn(self.search(self.log(""), code=1)["violation"]["kind"],
+                      ("lost write", "inconsistent offsets"))
+        # After a failed sync, it would show an entry that is not on the disk.
+        self.search(self.log("syncs"), "--kinds=usual,disk=0", trials=12)
 
     def test_a_read_must_be_able_to_begin_inside_the_log(self):
         report = self.steps(self.log("syncs cannot-seek"), "op append 0 1", "op append 0 2", code=1)

@@ -345,7 +345,8 @@ application with_ring_changes() {
     application app = store();
     const argument_generator node = one_of({"n1", "n2", "n3", "n4"});
     for (command_definition& each : app.commands) {
-        if (each.name == "leave") each.arguments = node;
+        // If all nodes leave at once, none is left to take their keys.
+        if (each.name == "leave") each.arguments = one_of({"n2", "n3", "n4"});
         if (each.name == "join") each.arguments = each_of(node, node);
     }
     return app;
@@ -382,7 +383,7 @@ TEST_P(deck, counterexamples_are_found_by_a_random_search) {
     }
     EXPECT_EQ(outcome.report->violation->kind, GetParam().finding) << in_words(outcome);
     local_runner trials(app);
-    const shrink_outcome least = shrink(*outcome.found, trials, {});
+    const shrink_outcome least = shrink_failure(app, *outcome.found, trials, {}).result;
     EXPECT_LE(least.smallest.steps.size() + least.smallest.deviations.size(), GetParam().lines);
 }
 

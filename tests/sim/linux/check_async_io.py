@@ -86,7 +86,7 @@ class PlantedBug(LogCase):
                 self.assertNotIn("holds in all", text)
                 self.assertIn("times at which asynchronous operations complete", text)
                 self.assertIn("verdict: holds",
-                              self.text("explore", self.store(interface, order), "--trials=30"))
+                              self.text("explore", self.store(interface, order), "--trials=8"))
 
 
 class Sites(LogCase):

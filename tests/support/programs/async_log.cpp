@@ -23,7 +23,7 @@
 namespace {
 
 constexpr long block_bytes = 4096;
-constexpr long blocks = 64;
+constexpr long blocks = 512;
 
 alignas(block_bytes) std::array<char, block_bytes> block;
 

@@ -9,6 +9,8 @@ import sys
 
 WORKLOAD, BUG = sys.argv[1:]
 log = open("log", "a+")
+if BUG == "none":
+    os.fsync(log)  # a killed process may have left a state that a power loss could still take
 log.seek(0)
 states = [{}] + [json.loads(it[:-2]) for it in log if it.endswith(";\n")]
 state = states[max(len(states) - (2 if BUG == "forgetful" else 1), 0)]

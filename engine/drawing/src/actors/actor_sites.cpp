@@ -7,7 +7,7 @@
 #include <partita/faults/fault_row.hpp>
 #include <partita/text/hash.hpp>
 
-#include "generate.hpp"
+#include "allowed.hpp"
 
 namespace partita::detail {
 namespace {
@@ -108,7 +108,9 @@ std::vector<actor_sites::occurrence> actor_sites::classify(const schedule& input
     std::vector<std::string_view> crashed_nodes;
     std::string_view restarted_node;
     std::vector<occurrence> all;
+    std::size_t count = 0;
     for (const std::string_view label : sites) {
+        ++count;
         stem& entry = stem_of(label);
         const bool is_repeat = is_repeated(entry, label);
         if (is_repeat && entry.is_message) continue;
@@ -125,7 +127,7 @@ std::vector<actor_sites::occurrence> actor_sites::classify(const schedule& input
                 now = node == restarted_node ? phase::recovery : phase::peer_recovery;
         }
         if (const auto id = entry.has_class ? class_of(entry, label, now) : std::nullopt)
-            all.push_back({label, *id});
+            all.push_back({label, *id, count - 1});
         if (std::erase(crash_labels, label) != 0) crashed_nodes.push_back(node);
     }
     return all;

@@ -36,6 +36,7 @@ class actor_sites {
     struct occurrence {
         std::string_view label;
         std::size_t class_id = 0;  ///< counts from 0
+        std::size_t index = 0;     ///< among the sites
     };
 
     /// The result refers to `sites`, which are from a trial of the schedule. The class of a site

@@ -11,9 +11,13 @@
 
 #include <partita/trials/explore.hpp>
 
-#include "program_points.hpp"
+#include <partita/trials/explore.hpp>
+
+#include "measured_trial.hpp"
 
 namespace partita::detail {
+
+using shared_trial = std::shared_ptr<const measured_trial>;
 
 /// What one trial of the sweep tries.
 struct sweep_turn {

@@ -12,7 +12,8 @@
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/supervision.hpp>
 
-#include "actors/generate.hpp"
+#include "allowed.hpp"
+#include "search/odds.hpp"
 
 namespace partita::detail {
 namespace {
@@ -39,8 +40,8 @@ struct earlier_faults {
             if (!row.makes_faulty && !is_disk_error(line)) continue;
             victim = node_id(line.site.parts().node());
             heavy_deviations.push_back(index);
-            has_endless = has_endless || (row.may_be_permanent && line.action != "restart" &&
-                                          action.arguments.time == 0s);
+            has_endless = has_endless || (row.may_be_permanent && !has_window(line) &&
+                                          line.action != "restart" && action.arguments.time == 0s);
         }
         std::vector<fault_step> endings;
         for (std::size_t index = 0; index < input.steps.size(); ++index) {
@@ -100,7 +101,8 @@ class examination_writer {
             });
     }
 
-    [[nodiscard]] std::optional<examined_schedule> write(examination_order order) && {
+    [[nodiscard]] std::optional<examined_schedule> write(examination_order order,
+                                                         bool is_brief) && {
         const bool awaits_outage =
             std::ranges::count(app_.properties, availability_property, &property::name) != 0;
         // Written clients may wait for the end of the fault, and the recovery must see an outage.
@@ -124,7 +126,7 @@ class examination_writer {
             await_recovery();
         }
         const std::size_t old_size = steps().size();
-        pass_leadership();
+        if (!is_brief || !restart) pass_leadership();
         if (restart && !is_sudden) {
             if (steps().size() != old_size && !is_command_named(steps().back(), reads_command))
                 await_recovery();
@@ -183,6 +185,7 @@ class examination_writer {
             result_.prolongs_fault = true;
         } else if (faults_.heavy_deviations.size() == 1 && !faults_.has_steps) {
             deviation& line = result_.schedule.deviations[faults_.heavy_deviations.front()];
+            if (has_window(line)) return;
             const auto length = std::ranges::find(line.arguments, "for");
             result_.prolongs_fault =
                 length != line.arguments.end() &&
@@ -316,7 +319,7 @@ schedule with_evidence(const search_setting& search, schedule input) {
 
 std::optional<examined_schedule> with_examination(const search_setting& search,
                                                   const schedule& input, examination_order order,
-                                                  random_source& random) {
+                                                  random_source& random, bool is_brief) {
     const application& app = search.app;
     if (!app.runs_programs || app.find_command(examine_command) == nullptr) return std::nullopt;
     const auto ends_faults = [&](const step& it) {
@@ -330,7 +333,7 @@ std::optional<examined_schedule> with_examination(const search_setting& search,
                                    !search.reference.parameters.contains(first_start);
     if (is_reference || is_in_first_start || std::ranges::any_of(input.steps, ends_faults))
         return std::nullopt;
-    return examination_writer(search, input, random).write(order);
+    return examination_writer(search, input, random).write(order, is_brief);
 }
 
 examiner::examiner(const search_setting& search)
@@ -351,18 +354,21 @@ void examiner::consider(drawn_trial& trial) {
     constexpr std::uint64_t trials_percent_max = 50;
     constexpr std::uint64_t work_percent_max = 50;  // of all other work
     constexpr std::uint64_t whole = 100;
-    if (!search_.app.runs_programs || trial.is_spare) return;
+    if (!search_.app.runs_programs || !trial.is_examinable) return;
     std::uint64_t percent = trials_percent_max;
     if (examined_.trials != 0)
         percent = std::min(percent, 1 + work_percent_max * (all_.work / all_.trials) /
                                             (examined_.work / examined_.trials));
-    if (!random_.chance(search_.options.examined_percent.value_or(percent), whole)) return;
+    if (!search_.options.is_floor) percent = odds::examined_percent;
+    const bool is_brief =
+        !random_.chance(search_.options.examined_percent.value_or(percent), whole);
+    if (is_brief && (!trial.needs_restart || search_.options.examined_percent == 0)) return;
     const examination_order order =
         random_.chance(1, 2) ? examination_order::disks_first : examination_order::memory_first;
-    const schedule input = with_evidence(search_, trial.schedule);
-    if (auto examined = with_examination(search_, input, order, random_)) {
+    const schedule input =
+        trial.keeps_calls ? trial.schedule : with_evidence(search_, trial.schedule);
+    if (auto examined = with_examination(search_, input, order, random_, is_brief)) {
         trial.is_altered = examined->prolongs_fault || input.steps != trial.schedule.steps;
-        trial.added_steps = std::ssize(examined->schedule.steps) - std::ssize(trial.schedule.steps);
         trial.schedule = std::move(examined->schedule);
     }
 }

@@ -26,7 +26,8 @@ struct examined_schedule {
 /// Nothing if the plan allows no examination, or the schedule cannot have one.
 [[nodiscard]] std::optional<examined_schedule> with_examination(const search_setting&,
                                                                 const schedule&, examination_order,
-                                                                random_source&);
+                                                                random_source&,
+                                                                bool is_brief = false);
 
 /// Decides which trials of a search get one. That depends only on the seed and on counted work.
 class examiner {

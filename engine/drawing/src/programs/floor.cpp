@@ -14,7 +14,7 @@
 #include <partita/trials/programs.hpp>
 #include <partita/trials/supervision.hpp>
 
-#include "actors/generate.hpp"
+#include "allowed.hpp"
 #include "shapes.hpp"
 
 namespace partita::detail {
@@ -50,7 +50,6 @@ class floor_shapes final : public shape_table {
     }
 
     std::vector<std::string_view> names() const override { return {"floor"}; }
-    void weigh(std::vector<std::uint32_t>& weights) override { weights.push_back(1); }
     void report(explore_outcome& outcome) const override {
         outcome.draws_commands = !commands_.empty();
     }
@@ -73,7 +72,7 @@ class floor_shapes final : public shape_table {
         return {};
     }
 
-    drawn_trial draw(std::optional<std::size_t>) override {
+    drawn_trial draw() override {
         schedule trial{base_.application, {}, {}};
         auto& parameters = trial.application.parameters;
         const bool shares_setup = app_.runs_programs && app_.prologue;
@@ -93,7 +92,7 @@ class floor_shapes final : public shape_table {
             trial.application.parameters.emplace(disk_exits_parameter, "restart");
         add_noise(trial, scale);
         if (!places_.places().empty()) add_stalls(trial);
-        return {std::move(trial)};
+        return {std::move(trial), 0};
     }
 
    private:

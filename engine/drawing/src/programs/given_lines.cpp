@@ -2,7 +2,11 @@
 
 #include <algorithm>
 
+#include <partita/trials/programs.hpp>
+
 namespace partita::detail {
+
+bool needs_commands(const application& app) { return !has_own_clients(app); }
 
 given_lines::given_lines(const application& app, const schedule& base, bool has_usual_workload)
     : application_(app), background_{base.application, {}, {}}, deviations_(base.deviations) {
@@ -19,33 +23,29 @@ given_lines::given_lines(const application& app, const schedule& base, bool has_
             background_.steps = usual;
         }
     }
-    has_steps_ = !steps.empty();
     fixed_steps_ = timed_steps(app, steps);
-}
-
-bool given_lines::is_undelayed_at(duration time) const {
-    const std::vector<step>& tail = fixed_steps_.tail;
-    return tail.size() < 2 || time <= fixed_steps_.length ||
-           !has_effect(application_, tail.front(), command_effect::progress);
 }
 
 bool given_lines::has_given_site(const deviation& line) const {
     return std::ranges::count(deviations_, line.site, &deviation::site) != 0;
 }
 
-schedule given_lines::added_to(schedule drawn) const {
-    if (has_steps_) {
-        const timed_steps additions(application_, drawn.steps);
-        timed_steps all = fixed_steps_;
-        all.steps.insert(additions.steps.begin(), additions.steps.end());
-        all.length = std::max(all.length, additions.length);
-        if (all.tail.empty()) all.tail = additions.tail;
-        drawn.steps = all.in_order();
+void given_lines::add_to(timed_steps& steps, std::vector<deviation>& deviations,
+                         duration pace) const {
+    std::multimap<duration, step> all;
+    duration delay{0};
+    for (const auto& [time, each] : fixed_steps_.steps) {
+        if (has_effect(application_, each, command_effect::operation) &&
+            !std::get<command>(each).background)
+            delay += pace;
+        all.emplace(time + delay, each);
     }
-    if (deviations_.empty()) return drawn;
-    std::erase_if(drawn.deviations, [this](const deviation& it) { return has_given_site(it); });
-    drawn.deviations.insert(drawn.deviations.end(), deviations_.begin(), deviations_.end());
-    return canonical(std::move(drawn));
+    all.merge(steps.steps);
+    steps.steps = std::move(all);
+    steps.length = std::max(steps.length, fixed_steps_.length + delay);
+    if (!fixed_steps_.tail.empty()) steps.tail = fixed_steps_.tail;
+    std::erase_if(deviations, [this](const deviation& it) { return has_given_site(it); });
+    deviations.insert(deviations.end(), deviations_.begin(), deviations_.end());
 }
 
 }  // namespace partita::detail

@@ -7,6 +7,9 @@
 
 namespace partita::detail {
 
+/// Whether nothing works unless a search draws commands, because no client is a program.
+[[nodiscard]] bool needs_commands(const application&);
+
 /// The steps and deviations that the user has given to a search of programs, with `--with` or
 /// `--schedule`. The generators know only schedules without them. This class adds them to what is
 /// drawn, each step at its own time.
@@ -24,15 +27,12 @@ class given_lines {
     [[nodiscard]] const schedule& background() const { return background_; }
     /// Whether the given steps are the whole workload, so that no other may be drawn.
     [[nodiscard]] bool has_workload() const { return has_workload_; }
-    [[nodiscard]] bool has_steps() const { return has_steps_; }
-    /// Whether drawn steps leave the trial as it is until this time. They precede a given step
-    /// that has no known length, and so delay what follows it.
-    [[nodiscard]] bool is_undelayed_at(duration time) const;
     /// The time from the first given step to the last.
     [[nodiscard]] duration length() const { return fixed_steps_.length; }
 
     /// A drawn deviation gives way to a given one at the same site.
-    [[nodiscard]] schedule added_to(schedule drawn) const;
+    /// `pace` passes before each operation of a client, so that drawn steps can come between them.
+    void add_to(timed_steps&, std::vector<deviation>&, duration pace) const;
 
    private:
     [[nodiscard]] bool has_given_site(const deviation&) const;
@@ -40,7 +40,6 @@ class given_lines {
     const application& application_;
     schedule background_;
     bool has_workload_ = true;
-    bool has_steps_ = false;
     timed_steps fixed_steps_;
     std::vector<deviation> deviations_;
 };

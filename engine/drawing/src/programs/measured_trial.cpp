@@ -6,11 +6,15 @@
 #include <set>
 #include <utility>
 
+#include <engine/editing/timed_steps.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/text/assert.hpp>
 #include <partita/trials/causes.hpp>
+#include <partita/trials/file_patterns.hpp>
 #include <partita/trials/host_names.hpp>
+#include <partita/trials/supervision.hpp>
 
+#include "actors/actor_sites.hpp"
 #include "site_names.hpp"
 
 namespace partita::detail {
@@ -23,6 +27,12 @@ constexpr duration echo_time = 20ms;
 
 bool is_among(const std::vector<node_id>& nodes, node_id id) {
     return std::ranges::count(nodes, id) != 0;
+}
+
+std::string_view sort_of(moment_kind kind) {
+    if (kind == moment_kind::sync || kind == moment_kind::write) return "kinds of disk operation";
+    if (kind == moment_kind::idle) return "idle connections";
+    return kind == moment_kind::time ? "idle services" : "requests";
 }
 
 /// Turns the sites of one trial into moments, and names their classes.
@@ -61,8 +71,12 @@ class moment_reader {
             note_work(place, connects);
         const std::string content = connects ? "a new connection" : request_name(traffic);
         if (traffic.connection != 0) note_use(traffic.connection, place, content);
+        const bool is_named =
+            traffic.request != 0 && content != "data" &&
+            std::ranges::all_of(content, [](unsigned char it) { return std::isalpha(it) != 0; });
         const std::string peer = peer_name(place.peer);
-        add(std::move(place), content + (is_sent ? " to " : " from ") + peer);
+        add(std::move(place), content + (is_sent ? " to " : " from ") + peer,
+            is_named ? content : "");
     }
 
     /// `NODE at VERB FILE #N`. A commit syncs one write to a log, and a checkpoint first several
@@ -78,7 +92,12 @@ class moment_reader {
         if (place.time >= duration{0}) last_disk_times_[place.node] = place.time;
         if (place.unsynced_writes == 2) name += " (two writes)";
         if (place.unsynced_writes > 2) name += " (more writes)";
-        add(std::move(place), name);
+        std::string pattern;
+        for (const char each : file_class_of(site.object()))
+            pattern += each == '*' ? std::string("%*") : std::string(1, each);
+        if (pattern == site.object() || site.object().find('%') != std::string_view::npos)
+            pattern.clear();
+        add(std::move(place), name, std::move(pattern));
     }
 
     /// Call once, when the time of the work is known.
@@ -126,8 +145,9 @@ class moment_reader {
         std::string last_content{};
     };
 
-    void add(moment place, const std::string& activity) {
-        site_class name{service_of(hosts_, place.node), activity};
+    void add(moment place, const std::string& activity, std::string alias = {}) {
+        site_class name{service_of(hosts_, place.node), activity, sort_of(place.kind),
+                        std::move(alias)};
         place.series = mix_bits(name_hash(name.service)) ^ name_hash(activity);
         trial_.classes.try_emplace(place.series, std::move(name));
         trial_.moments.push_back(std::move(place));
@@ -283,10 +303,6 @@ measured_trial::measured_trial(partita::schedule input, const trial_report& repo
     std::size_t index = 0;
     for (auto label = report.sites.begin(); index < times.size(); ++label, ++index) {
         PARTITA_ASSERT(label != report.sites.end());
-        for (std::size_t each = 0; each < deviation_times.size(); ++each) {
-            if (schedule.deviations[each].site.text() == *label)
-                deviation_times[each] = std::min(deviation_times[each], times[index]);
-        }
         const site_parts site(*label);
         const node_id node(site.node());
         const bool is_packet = is_site_of(site_place::packet, site);
@@ -294,7 +310,7 @@ measured_trial::measured_trial(partita::schedule input, const trial_report& repo
         moment place{.time = times[index], .node = node, .site = site_label(site.text())};
         if (is_packet) {
             reader.read_packet(std::move(place), traffic.empty() ? site_traffic{} : traffic[index]);
-        } else {
+        } else if (!has_file_pattern(place.site)) {
             reader.read_disk(std::move(place));
         }
     }
@@ -309,6 +325,66 @@ measured_trial::measured_trial(partita::schedule input, const trial_report& repo
     std::ranges::stable_sort(moments, {}, &moment::time);
     mark_messages(moments);
     mark_children(moments, report.tally.timeline.children);
+}
+
+site_label site_class::label_like(const moment& place) const {
+    const site_parts site = place.site.parts();
+    if (const auto packet = site.message()) return site_label(with_message(*packet, alias, 1));
+    return site_label(place.node.name() + " at " + std::string(site.verb()) + " " + alias + " #1");
+}
+
+duration measured_trial::time_in_schedule(duration time) const {
+    const auto next =
+        std::ranges::upper_bound(step_times, time, {}, [](const auto& it) { return it.first; });
+    if (next == step_times.begin()) return time;
+    const auto [begin, waited] = *std::prev(next);
+    return std::min(waited + (time - begin),
+                    next == step_times.end() ? duration::max() : next->second);
+}
+
+measured_trial measure_trial(const application& app, const schedule& input,
+                             const trial_report& report, const std::vector<node_id>& nodes,
+                             actor_sites& sites) {
+    const trial_timeline& timeline = report.tally.timeline;
+    measured_trial trial;
+    if (app.runs_programs) {
+        trial = measured_trial(input, report, nodes, app.faulty_clients, app.host_names);
+    } else {
+        trial.schedule = input;
+        for (const actor_sites::occurrence& each : sites.classify(input, report.sites)) {
+            if (each.index >= timeline.site_times.size()) break;
+            const actor_sites::description& name = sites.class_at(each.class_id);
+            if (!trial.classes.contains(each.class_id))
+                trial.classes[each.class_id] = {"", (name.is_after ? "after " : "") + name.event,
+                                                name.sort};
+            moment place{.time = timeline.site_times[each.index],
+                         .node = {},
+                         .kind = moment_kind::event,
+                         .site = site_label(each.label),
+                         .series = each.class_id};
+            place.node = node_id(place.site.parts().node());
+            trial.moments.push_back(std::move(place));
+        }
+    }
+    // The steps that wait for clients at the end are not those of the draft.
+    duration waited{0};
+    for (std::size_t index = 0; index < timeline.step_times.size(); ++index) {
+        trial.step_times.emplace_back(timeline.step_times[index], waited);
+        if (index == input.steps.size()) break;
+        const step& each = input.steps[index];
+        const auto* const request = std::get_if<command>(&each);
+        if (request != nullptr && request->name == operations_step_name) break;
+        if (const auto* const wait = std::get_if<wait_step>(&each)) waited += wait->duration;
+        if (has_effect(app, each, command_effect::time)) waited += timed_steps(app, {each}).length;
+    }
+    for (moment& each : trial.moments) each.time = trial.time_in_schedule(each.time);
+    trial.deviation_times.assign(input.deviations.size(), duration::max());
+    for (std::size_t index = 0;
+         index < std::min(input.deviations.size(), timeline.deviation_times.size()); ++index) {
+        if (report.met[index])
+            trial.deviation_times[index] = trial.time_in_schedule(timeline.deviation_times[index]);
+    }
+    return trial;
 }
 
 }  // namespace partita::detail

@@ -12,8 +12,15 @@
 namespace partita::detail {
 
 struct site_class {
-    std::string service;   ///< `db`
-    std::string activity;  ///< `sync *.log`
+    std::string service;      ///< `db`
+    std::string activity;     ///< `sync *.log`
+    std::string_view sort{};  ///< see fault_point::sites
+    /// A name of the file or the request that means the same in other trials. Empty: the label
+    /// does.
+    std::string alias{};
+
+    /// The first site with that name at the moment's node. Requires: it has an alias.
+    [[nodiscard]] site_label label_like(const moment&) const;
 };
 
 /// When and where the programs of one trial were active.
@@ -24,7 +31,12 @@ struct measured_trial {
     measured_trial(partita::schedule input, const trial_report&, const std::vector<node_id>& nodes,
                    const std::vector<node_id>& faulty_clients = {}, const name_map& hosts = {});
 
+    /// How long the schedule's waits have lasted by that virtual time.
+    [[nodiscard]] duration time_in_schedule(duration) const;
+
     partita::schedule schedule;
+    /// For each step, and for the end of the last: its virtual time, and its time in the schedule.
+    std::vector<std::pair<duration, duration>> step_times;
     std::vector<moment> moments;  ///< by time
     /// By moment::series. Moments of output have no class.
     std::map<std::uint64_t, site_class> classes;
@@ -39,5 +51,11 @@ struct measured_trial {
     std::vector<duration> deviation_times;
     std::vector<test_mark> tests;  ///< see trial_timeline
 };
+
+class actor_sites;
+
+/// The moments and the deviations of the result have their time in the schedule.
+[[nodiscard]] measured_trial measure_trial(const application&, const schedule&, const trial_report&,
+                                           const std::vector<node_id>& nodes, actor_sites&);
 
 }  // namespace partita::detail

@@ -13,7 +13,12 @@
 #include <partita/faults/fault_row.hpp>
 #include <partita/runtime/request_reader.hpp>
 
-/// The part of a fault's row that the random search of programs reads: at which moments of a
+namespace rc {
+template <typename T>
+class Gen;
+}  // namespace rc
+
+/// The part of a fault's row that the random search reads: at which moments of a
 /// measured trial it places the fault, and which lines of a schedule it writes there.
 namespace partita {
 
@@ -26,7 +31,8 @@ enum class moment_kind : std::uint8_t {
     heartbeat,  ///< any other packet between nodes
     output,     ///< the first event after a line that the node seldom prints
     idle,       ///< no event: between two packets of an open connection
-    time        ///< no event; some are spread over each trial
+    time,       ///< no event; some are spread over each trial
+    event       ///< any site of an actor
 };
 
 /// Something that has happened at a node.
@@ -56,37 +62,6 @@ struct moment {
     }
 };
 
-/// How often a fault is placed at each kind of moment, relative to the others. 0: never.
-struct moment_weights {
-    std::uint32_t request = 0;
-    std::uint32_t reply = 0;
-    std::uint32_t sync = 0;
-    std::uint32_t write = 0;
-    std::uint32_t message = 0;
-    std::uint32_t heartbeat = 0;
-    std::uint32_t output = 0;
-    std::uint32_t idle = 0;
-    std::uint32_t time = 0;
-
-    [[nodiscard]] std::uint32_t of(moment_kind) const;
-};
-
-/// How often a fault has a length in each range, if the plan names no sizes.
-struct length_weights {
-    std::uint32_t up_to_100ms = 0;
-    std::uint32_t up_to_1200ms = 0;
-    std::uint32_t up_to_5s = 0;
-    std::uint32_t up_to_12s = 0;
-    std::uint32_t up_to_30s = 0;
-};
-/// Most timeouts and leases lie between one and ten seconds, and a fault must outlast them to have
-/// an effect other than a delay.
-inline constexpr length_weights outlasting_lengths{
-    .up_to_100ms = 1, .up_to_1200ms = 3, .up_to_5s = 8, .up_to_12s = 6, .up_to_30s = 2};
-/// For a fault that ends the program. A quick restart is a fault of its own.
-inline constexpr length_weights restart_lengths{
-    .up_to_100ms = 5, .up_to_1200ms = 5, .up_to_5s = 5, .up_to_12s = 3, .up_to_30s = 2};
-
 /// One fault as lines of a schedule.
 struct placed_fault {
     duration time{0};  ///< of the step, or of the deviation's site
@@ -96,22 +71,17 @@ struct placed_fault {
     std::vector<deviation> details{};
 };
 
-/// The inputs for placing one fault.
+/// The inputs for placing one fault. Functions that take them must run within rc::gen::exec.
 struct placement_draw {
     fault_kind kind;
     const moment& place;
     std::span<const moment> moments;  ///< of the trial that `place` belongs to, by time
     const fault_plan& plan;
     const std::vector<node_id>& nodes;
-    const std::set<node_id>& faulty;  ///< at that time, by earlier faults
-    duration earliest;                ///< a step before this could move the site of another fault
-    random_source& random;
-    duration length_max = duration::max();  ///< unless the plan names sizes
+    const std::vector<fault_step>& custom;  ///< see fault_draw
+    duration wanted_length;
 
-    /// Requires: `items` is not empty.
-    [[nodiscard]] const auto& pick(const auto& items) const {
-        return items[random.below(items.size())];
-    }
+    /// That, or one of the plan's sizes if it has any. Nullopt: permanent.
     [[nodiscard]] std::optional<duration> length() const;
     /// The peer of the moment, or any other node if that is a client. Requires: two nodes.
     [[nodiscard]] node_id peer() const;
@@ -124,36 +94,31 @@ struct placement_draw {
     [[nodiscard]] placed_fault at_site(std::string verb) const;
 };
 
-/// A shape of its own repeats the placement with this name.
 inline constexpr std::string_view torn_write_name = "torn write";
 
 struct fault_placement {
     std::string_view name = detail::unstated;  ///< in the inventory of a search: `power loss`
-    std::uint32_t weight = detail::unstated;   ///< among all placements
-    moment_weights at_moments = detail::unstated;
-    /// Whether the fault can act at a moment whose kind has a weight.
+    /// Whether the fault can act at that moment.
     bool (*suits)(const moment&) = detail::unstated;
-    length_weights lengths = detail::unstated;  ///< only those of the first form are used
     std::size_t nodes_min = detail::unstated;
-    /// Whether the shape `together` applies it to several nodes at once, as node_step().
+    /// Whether a search applies it to several nodes at once, as node_step().
     bool hits_several_nodes = detail::unstated;
     /// Whether the search also tries it at the sites that only follow another fault.
     bool interrupts_recovery = detail::unstated;
-    placed_fault (*place)(const placement_draw&) = detail::unstated;
+    rc::Gen<placed_fault> (*generator)(const placement_draw&) = detail::unstated;
     /// Whether a plan that allows the kind allows this form of it. Null: always.
     bool (*is_in_plan)(const fault_plan&) = nullptr;
     /// Another form of the kind, which the inventory counts separately.
     const fault_placement* next = nullptr;
 };
 
-/// One of the plan's sizes, if it has any. Nullopt: permanent. Requires: the kind has a placement.
-[[nodiscard]] std::optional<duration> draw_fault_length(fault_kind, const fault_plan&,
-                                                        random_source&,
-                                                        duration length_max = duration::max());
+/// How long the action keeps its effect. Nullopt: until the trial settles.
+[[nodiscard]] std::optional<duration> length_of(const site_action&);
 /// `fault NAME NODE`, in the first form of the kind. Requires: it has a window_form.
 [[nodiscard]] fault_step node_step(fault_kind, node_id);
 
 // Parts that many rows share.
+/// All but those of idle connections.
 [[nodiscard]] bool suits_every_moment(const moment&);
 /// Whether the node sends or receives data of a TCP connection.
 [[nodiscard]] bool suits_stream_data(const moment&);

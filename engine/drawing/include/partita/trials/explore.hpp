@@ -25,7 +25,7 @@ struct searched_trial {
     std::uint64_t number;  ///< from 1
     std::string_view shape;
     std::uint64_t drawn_after;  ///< this many trials had been learned from
-    bool is_spare;              ///< it needs only the first trial, so a worker may run it earlier
+    bool is_spare;              ///< always false
     const partita::schedule& schedule;
     const trial_report& report;
 };
@@ -60,7 +60,7 @@ struct explore_options {
     /// Whether the search ends once many trials have all been the same, without a fault.
     bool ends_if_idle = false;
     /// What earlier searches with this application, base and plan have learned. With it, even if it
-    /// is empty, the outcome has what is known after this one. See can_continue_searches().
+    /// is empty, the outcome has what is known after this one.
     std::optional<search_memory> memory{};
     /// Searches that start from one memory divide its untried points in this way.
     search_part part{};
@@ -68,10 +68,12 @@ struct explore_options {
     std::function<bool()> is_checkpoint_due{};
     std::function<void(const explore_outcome&)> on_checkpoint{};
     std::function<void(const searched_trial&)> on_trial{};
-    /// The share of the trials of programs that end with an examination. Nothing: by their cost.
+    /// The share of the trials of programs that end with an examination. Nothing: the usual one.
     std::optional<std::uint64_t> examined_percent{};
     /// Whether the trials are those of the floor: plain randomness, which a search should beat.
     bool is_floor = false;
+    /// Those of search_parts() that are switched off, to measure what each gains.
+    std::vector<std::string> parts_off{};
 };
 
 /// What the trials of one shape of schedule have cost and shown.
@@ -161,6 +163,8 @@ struct explore_outcome {
     duration longest_outage{0};    ///< see trial_tally
     std::vector<function_outcomes> operated{};  ///< totals of trial_tally::operated
     std::uint64_t examined = 0;                 ///< the trials that had an examination
+    std::uint64_t setup_work = 0;               ///< totals of the members of trial_tally
+    std::uint64_t client_work = 0;
 
     void add_shortfall(const std::string& text) {
         left_out.push_back(text);
@@ -172,12 +176,14 @@ struct explore_outcome {
 /// Few users rank such a failure among their bugs, and it would hide the others.
 void list_first_start_failure(explore_outcome&, const schedule&, const trial_report&);
 
-/// Whether a search reads explore_options::memory: its clients must be programs.
+/// The names for explore_options::parts_off.
+[[nodiscard]] std::vector<std::string> search_parts();
+
+/// Always true: every search reads explore_options::memory.
 [[nodiscard]] bool can_continue_searches(const application&);
 
-/// Guided random search. Generates schedules, runs them until one fails, and mutates those that
-/// showed new behaviour. Workloads follow the application's model. Faults follow the plan: fault
-/// steps between commands and waits, and deviations at sites of earlier trials. The plan's
+/// The random search of docs/searches.md. It runs schedules until one fails. Workloads follow the
+/// application's model, and faults follow the plan. The plan's
 /// tolerance limits simultaneously faulty nodes. The outcome is determined by seed, application and
 /// plan, regardless of parallelism. `reference` holds the parameters of every trial. Throws
 /// std::invalid_argument if they are invalid, or if the plan changes overlays and there is none.

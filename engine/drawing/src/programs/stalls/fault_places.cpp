@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-#include "actors/generate.hpp"
+#include "allowed.hpp"
 
 namespace partita::detail {
 namespace {

@@ -10,7 +10,6 @@
 #include <partita/trials/test_parameters.hpp>
 
 #include "loopback_faults.hpp"
-#include "programs/search_odds.hpp"
 #include "start_dates.hpp"
 
 namespace partita::detail {
@@ -95,7 +94,7 @@ void stall_generator::learn(const schedule& input, const trial_report& report) {
         // A thread that comes by once is starting or ending, which other trials cover.
         if (each.thread == 0 || each.first == each.last) continue;
         const fault_point point{"stall", each.node, label_of(each, 1).text()};
-        if (exchanges_.add(point, {}) == exchange_visits_.size()) exchange_visits_.push_back(each);
+        if (exchanges_.add(point) == exchange_visits_.size()) exchange_visits_.push_back(each);
     }
     for (std::size_t index = 0; index < input.deviations.size(); ++index) {
         const deviation& each = input.deviations[index];
@@ -274,14 +273,14 @@ void stall_generator::add_stalls(schedule& draft, trial_purpose purpose) {
     const auto& [node, table] = draw_node(tables_.at(is_parallel ? 1 : 0));
     const std::size_t others = draft.deviations.size();
     if (!is_survey && has_loopback_kinds_ && has_loopback_places(table) &&
-        (!plan_.allows(fault_kind::stall) || program_odds.loopback_faults(random_))) {
+        (!plan_.allows(fault_kind::stall) || random_.chance(15, 100))) {
         add_loopback_faults(table, plan_, random_, draft);
         if (plan_.sizes.at(static_cast<std::size_t>(fault_kind::loopback_delay)).empty())
             bound_delay(draft, others);
         draft = canonical(std::move(draft));
         return;
     }
-    if (!is_survey && !sweep_.empty() && program_odds.exchange_stall(random_)) {
+    if (!is_survey && !sweep_.empty() && random_.chance(40, 100)) {
         add_at_exchange(draft);
         bound_delay(draft, others);
         draft = canonical(std::move(draft));
@@ -292,8 +291,7 @@ void stall_generator::add_stalls(schedule& draft, trial_purpose purpose) {
     constexpr std::uint64_t early_trials = 512;
     const bool is_large = table.count(place_kind::access) > many_accesses;
     const bool draws_lengths = plan_.sizes.at(static_cast<std::size_t>(fault_kind::stall)).empty();
-    if (is_large && !is_survey && draws_lengths && trials_ >= program_odds.long_stalls_after &&
-        program_odds.long_stalls(random_))
+    if (is_large && !is_survey && draws_lengths && trials_ >= 200 && random_.chance(35, 100))
         add_in_turn(node, draft);
     if (draft.deviations.size() != others) {
         // The long stalls leave no time for others.
@@ -319,15 +317,7 @@ void stall_generator::bound_stalls(schedule& draft, std::size_t others) {
 
 // ---- trials with faults ----
 
-bool stall_generator::is_fault_survey_due() const {
-    constexpr std::uint64_t trials_per_survey = 12;
-    return surveys_ != 0 && plan_.allows(fault_kind::stall) &&
-           trials_ >=
-               program_odds.surveys_after + fault_surveys_ * (trials_per_survey + fault_surveys_);
-}
-
 void stall_generator::learn_in_fault(const schedule& faults, const trial_report& report) {
-    ++fault_surveys_;
     std::vector<place_visits> places = report.tally.places;
     std::erase_if(places, [this](const place_visits& it) {
         return !plan_.covers(node_id(it.node)) || it.place.starts_with(loopback_prefix);
@@ -350,7 +340,7 @@ schedule stall_generator::draw_in_fault() {
     const auto [faults, table] = in_faults_.take_turn(random_);
     schedule draft = faults;
     const std::size_t others = draft.deviations.size();
-    if (program_odds.long_stalls_in_fault(random_)) {
+    if (random_.chance(50, 100)) {
         add_long_stalls(table, draft);
     } else if (random_.chance(1, 3)) {
         add_interleaving(table, trial_purpose::test, draft);

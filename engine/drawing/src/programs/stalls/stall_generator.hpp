@@ -32,8 +32,6 @@ class stall_generator {
     void learn(const schedule&, const trial_report&);
     /// In place of learn(), for the survey of a trial with drawn faults.
     void learn_in_fault(const schedule& faults, const trial_report&);
-    /// Whether such a survey should be next. The gaps between them grow.
-    [[nodiscard]] bool is_fault_survey_due() const;
     [[nodiscard]] const fault_places& places_in_faults() const { return in_faults_; }
     /// Returns the schedule of one of those surveys, with stalls. Requires: it has had places.
     [[nodiscard]] schedule draw_in_fault();
@@ -86,7 +84,6 @@ class stall_generator {
     std::optional<delay_ladder> ladder_;  // only for a single program, and lengths that are drawn
     std::uint64_t trials_ = 0;
     std::uint64_t surveys_ = 0;
-    std::uint64_t fault_surveys_ = 0;
     fault_places in_faults_;
     std::set<std::pair<std::string, std::string>> used_;  // nodes and places
     // The calls, locks and atomic instructions of each thread, for add_in_turn().

@@ -5,7 +5,7 @@
 #include <partita/faults/kind.hpp>
 #include <partita/text/list.hpp>
 
-#include "generate.hpp"
+#include "allowed.hpp"
 
 namespace partita::detail {
 namespace {
@@ -30,6 +30,15 @@ class plan_filter {
             if (allows(each, output.steps)) output.steps.push_back(std::move(each));
         }
         return canonical(std::move(output));
+    }
+
+    std::vector<step> filter_commands(std::vector<step> input) {
+        std::vector<step> output;
+        for (step& each : input) {
+            if (std::holds_alternative<fault_step>(each) || allows(each, output))
+                output.push_back(std::move(each));
+        }
+        return output;
     }
 
    private:
@@ -149,6 +158,32 @@ class plan_filter {
 };
 
 }  // namespace
+
+bool is_crash(const deviation& line) {
+    return line.action == "crash" || line.action == "restart" || line.action == "kill";
+}
+
+fault_step ending_of(const application& application, const fault_step& start) {
+    const auto fault = parse_fault(application, start);
+    return fault ? fault->ending().words : end(start);
+}
+
+fault_step split_after(std::size_t count, std::vector<node_id> nodes) {
+    std::sort(nodes.begin(), iterator_at(nodes, count));
+    std::sort(iterator_at(nodes, count), nodes.end());
+    fault_step split{"partition", {"{"}};
+    for (std::size_t index = 0; index < nodes.size(); ++index) {
+        if (index == count) split.arguments.insert(split.arguments.end(), {"}", "{"});
+        split.arguments.push_back(nodes[index].name());
+    }
+    split.arguments.emplace_back("}");
+    return split;
+}
+
+std::vector<step> restrict_commands(const application& application, const workload_bounds& bounds,
+                                    std::vector<step> input) {
+    return plan_filter(application, {}, bounds).filter_commands(std::move(input));
+}
 
 schedule restrict_to_plan(const application& application, const fault_plan& plan,
                           const workload_bounds& bounds, schedule input) {

@@ -1,0 +1,291 @@
+#include "rounds.hpp"
+
+#include <algorithm>
+
+#include <partita/faults/kind.hpp>
+
+#include "round_work.hpp"
+#include "site_noise.hpp"
+
+namespace partita::detail {
+namespace {
+
+using namespace std::chrono_literals;
+
+class round_writer {
+   public:
+    round_writer(const search_space& space, trial_draft& draft, const round_options& options)
+        : space_(space),
+          draft_(draft),
+          odds_(*draft.odds),
+          work_(space, draft, options.begin),
+          last_(options) {}
+
+    void write() {
+        std::vector<command> changes;
+        if (random_source random(*gen::seed()); last_.has_changes)
+            changes = space_.offer.draw_changes(random);
+        std::ranges::reverse(changes);
+        add_work();
+        // A node needs some time to work again.
+        if (last_.count == 0) work_.add_burst(last_.end + odds_.scale / 2);
+        add_calm_rounds(last_.calm_count);
+        for (std::int64_t left = std::max(last_.count, std::ssize(changes));
+             left > 0 && (!changes.empty() || !has_outlasted_work()); --left) {
+            if (!changes.empty() &&
+                *gen::one_in(std::max<std::int64_t>(left / std::ssize(changes), 1)) &&
+                add_change(changes.back())) {
+                changes.pop_back();
+            } else if (!odds_.outages.empty() && !last_.long_time) {
+                add_swap();
+            } else if (last_.long_time || !odds_.has_ambushes || *gen::one_in(3) || !add_ambush()) {
+                add_fault(left == 1);
+            }
+            is_first_ = false;
+        }
+        draft_.work.length =
+            std::max(draft_.work.length, std::max(last_.end, draft_.end_of_faults()) + any_time());
+        work_.finish();
+    }
+
+   private:
+    [[nodiscard]] duration any_time() const { return *gen::magnitude(1ms, odds_.scale); }
+    [[nodiscard]] duration rest_time() const { return *gen::between(odds_.scale / 2, odds_.scale); }
+    void add_work() { work_.add_around(last_.begin, last_.end, last_.victim); }
+
+    /// Clients that keep their own times end later only if they wait for answers. After that, a
+    /// fault can only damage what is stored.
+    [[nodiscard]] bool has_outlasted_work() const {
+        return !space_.times_work() && !is_first_ &&
+               last_.end > 2 * space_.work_end + odds_.scale && *gen::one_in(odds::rounds_min);
+    }
+
+    void add_calm_rounds(std::int64_t count) {
+        for (; count > 0; --count) {
+            last_.begin = last_.end + space_.period;
+            last_.end = last_.begin + space_.period;
+            add_work();
+        }
+    }
+
+    /// Returns the time from which no node is faulty.
+    duration await_health() {
+        const duration time = std::max(draft_.end_of_faults(), last_.end);
+        if (!is_changing_ && !draft_.awaits_readiness()) return time;
+        if (std::exchange(is_changing_, false)) draft_.work.steps.emplace(time + 1ms, await_step{});
+        if (draft_.awaits_readiness())
+            draft_.work.steps.emplace(time + 1ms, *space_.offer.ready_step);
+        return time + 1ms + any_time();
+    }
+
+    bool add_change(const command& change) {
+        last_.begin = last_.end = await_health() + rest_time();
+        if (!draft_.add_change(last_.begin, change)) return false;
+        is_changing_ = true;
+        last_.end += odds_.scale;
+        last_.victim = space_.offer.changed_node(change).value();
+        if (odds_.has_ambushes) {
+            (void)lay_ambush(last_.victim, {last_.begin, last_.end + odds_.scale});
+        } else if (*gen::coin()) {
+            restart_at(last_.begin + any_time(), last_.victim);
+        }
+        add_work();
+        return true;
+    }
+
+    [[nodiscard]] duration draw_begin() const {
+        if (is_first_ && !space_.times_work()) return last_.end;
+        const auto sort = static_cast<gap_sort>(*gen::weighted_index(odds_.gaps));
+        if (sort == gap_sort::during)
+            return last_.begin + *gen::between(1ms, last_.end - last_.begin);
+        if (sort == gap_sort::at_end) return std::max(last_.end, last_.begin + 1ms);
+        return last_.end + (sort == gap_sort::soon_after ? any_time() : rest_time());
+    }
+
+    [[nodiscard]] node_id draw_victim() const {
+        const auto sort = static_cast<victim_sort>(*gen::weighted_index(odds_.victims));
+        std::vector<node_id> choice = space_.victims;
+        if (sort == victim_sort::any || choice.size() == 1 || std::erase(choice, last_.victim) == 0)
+            return gen::pick(choice);
+        return sort == victim_sort::same && *gen::coin() ? last_.victim : gen::pick(choice);
+    }
+
+    [[nodiscard]] drafted_fault fault_of(const fault_form& form, node_id node, duration time,
+                                         duration length) const {
+        const moment place{.time = time, .node = node};
+        drafted_fault fault{*space_.fault_at(form, place, length), form.kind, node};
+        if (!space_.sizes_bind_steps) fault.length = length;
+        return fault;
+    }
+
+    /// Only a restart shows what is on the disk.
+    void restart_at(duration time, node_id node) {
+        if (const fault_form* const form = space_.hardest_form())
+            has_room_ = draft_.add(fault_of(*form, node, time, 1ms));
+    }
+
+    bool lay_ambush(node_id node, time_window window) {
+        const std::optional<drafted_fault> fault = space_.noise->ambush(draft_, node, window);
+        return fault && draft_.add(*fault);
+    }
+
+    /// A round without a spare replica: as one minority returns, another goes. One node is in both
+    /// majorities, so all depends on what that one has kept.
+    void add_swap() {
+        last_.begin = is_changing_ || !has_room_ ? await_health() : last_.end;
+        has_room_ = true;
+        last_.end = last_.begin + (*gen::one_in(odds::rounds_per_brief_swap)
+                                       ? any_time() + 2ms
+                                       : rest_time() + odds::periods_min * space_.period);
+        std::vector<node_id> running = space_.victims;
+        std::vector<node_id> choice = running;
+        std::erase_if(choice, [this](node_id it) {
+            return it == last_.victim || std::ranges::count(out_, it) != 0;
+        });
+        for (out_.clear(); out_.size() < space_.minority();) {
+            const node_id node = out_.emplace_back(gen::pick(choice));
+            std::erase(choice, node);
+            std::erase(running, node);
+            const fault_form& form = space_.forms[*gen::weighted_index(odds_.outages)];
+            drafted_fault fault = fault_of(form, node, last_.begin, last_.end - last_.begin);
+            if (form.kind == fault_kind::partition) fault.line = isolation(node, space_.nodes);
+            if (draft_.add(fault)) continue;
+            // A node that is cut off needs no recovery, so the plan may have room for that.
+            fault.kind = fault_kind::partition;
+            fault.line = isolation(node, space_.nodes);
+            has_room_ = !space_.has_sizes(fault.kind) && draft_.add(std::move(fault));
+        }
+        last_.victim = gen::pick(running);
+        const duration late = last_.end - (last_.end - last_.begin) / 4;
+        if (odds_.reads_back) work_.add_reads(late - 1ms);
+        work_.add_burst(late);
+        add_work();
+        if (*gen::one_in(3)) return;
+        const bool is_laid =
+            odds_.has_ambushes &&
+            lay_ambush(last_.victim, {*gen::coin() ? last_.begin : late, last_.end - 2ms});
+        if (is_laid && draft_.faults().back().ending && *gen::coin()) {
+            draft_.end_ambush_with_step();
+        } else if (!is_laid || draft_.faults().back().kind == fault_kind::disk) {
+            restart_at(last_.end - 1ms, last_.victim);
+        }
+    }
+
+    /// It waits during a transition: the beginning or the end of the last fault, or new work.
+    bool add_ambush() {
+        enum transition : std::uint8_t { loss, comeback, work };
+        const auto sort = static_cast<transition>(
+            *gen::between(space_.nodes.size() == 1 ? comeback : loss, work));
+        duration begin = sort == loss ? last_.begin + 1ms : last_.end;
+        if (sort == work && space_.times_work()) begin = await_health() + odds_.scale / 2;
+        const node_id node = sort == comeback && last_.victim != node_id{}
+                                 ? last_.victim
+                                 : gen::pick(space_.victims);
+        const duration span = sort == work && space_.times_work() ? 2 * space_.period : odds_.scale;
+        if (!lay_ambush(node, {begin, begin + span})) return false;
+        const fault_kind kind = draft_.faults().back().kind;
+        last_.begin = begin + span / 4;
+        last_.end = std::max(last_.end, draft_.faults().back().end());
+        last_.victim = node;
+        work_.add_burst(last_.begin);
+        work_.add_burst(last_.begin);
+        if (sort == work && *gen::coin()) work_.add_admin(last_.begin, node);
+        if (kind != fault_kind::disk &&
+            (row_of(kind).impact != node_impact::ends || *gen::one_in(3)))
+            return true;
+        // Further work may spread the damage, or repair it. A server must keep what it has shown.
+        last_.end += rest_time();
+        if (*gen::coin()) add_calm_rounds(*gen::between(1, 2));
+        work_.add_reads(last_.end);
+        last_.begin = last_.end + space_.period;
+        last_.end = last_.begin + 1ms;
+        restart_at(last_.begin, node);
+        work_.add_reads(last_.end + space_.period);
+        work_.keep_until(last_.end);
+        if (space_.offer.can_be_read) last_.end += space_.period;
+        return true;
+    }
+
+    [[nodiscard]] std::vector<node_id> draw_companions(const fault_form& form, node_id node) const {
+        std::vector<node_id> others;
+        if (!odds_.has_groups || form.placement == nullptr || !form.placement->hits_several_nodes ||
+            !*gen::one_in(odds::rounds_per_group))
+            return others;
+        const bool is_all = *gen::coin();
+        for (const node_id each : space_.victims) {
+            if (each != node && (is_all || *gen::coin())) others.push_back(each);
+        }
+        return others;
+    }
+
+    void add_fault(bool is_last) {
+        const duration old_end = last_.end;
+        last_.begin = draw_begin();
+        last_.victim = draw_victim();
+        const std::optional<duration> long_time = std::exchange(last_.long_time, std::nullopt);
+        if (odds_.forms.empty() || (long_time && *gen::coin())) {
+            last_.end = last_.begin + long_time.value_or(any_time());
+            return add_work();
+        }
+        const fault_form& form = space_.forms[*gen::weighted_index(odds_.forms)];
+        const duration length = long_time.value_or(*fault_length(odds_, form.kind));
+        drafted_fault fault = fault_of(form, last_.victim, last_.begin, length);
+        std::vector<node_id> others = draw_companions(form, last_.victim);
+        // Otherwise they return one by one, and the first must do without the others.
+        if (space_.plan.tolerance <= others.size()) std::swap(others, fault.companions);
+        // Only a fault that outlasts the steps tells a slow failover from none.
+        if (is_last && space_.checks_outages && *gen::coin()) fault.length.reset();
+        if (!draft_.add(fault)) {
+            fault.time = std::max(fault.time, await_health());
+            (void)draft_.add(fault);
+        }
+        last_.begin = fault.time;
+        last_.end = fault.time + fault.length.value_or(length);
+        if (odds_.reads_back && last_.begin > old_end + space_.period)
+            work_.add_reads(last_.begin - space_.period / 2);
+        for (const node_id each : others) {
+            const duration delay = any_time();
+            if (!draft_.add(fault_of(form, each, fault.time, last_.end + delay - fault.time)))
+                continue;
+            work_.add_burst(last_.end + delay / 2);
+            last_.end += delay;
+        }
+        add_work();
+    }
+
+    const search_space& space_;
+    trial_draft& draft_;
+    const trial_odds& odds_;
+    round_work work_;
+    round_options last_;
+    std::vector<node_id> out_;  // in the last swap
+    bool is_changing_ = false;
+    bool has_room_ = true;  // the plan has allowed the last fault of a swap
+    bool is_first_ = true;
+};
+
+}  // namespace
+
+void add_rounds(const search_space& space, trial_draft& draft, const round_options& options) {
+    round_writer(space, draft, options).write();
+}
+
+void add_lasting_fault(const search_space& space, trial_draft& draft) {
+    std::vector<const fault_form*> forms;
+    for (const fault_form& each : space.forms) {
+        if (each.has_step && !row_of(each.kind).makes_faulty && !each.interrupts())
+            forms.push_back(&each);
+    }
+    if (forms.empty()) return;
+    const fault_form& form = *gen::pick(forms);
+    const bool is_everywhere = !row_of(form.kind).loses_messages && *gen::coin();
+    for (const node_id each :
+         is_everywhere ? space.victims : std::vector{gen::pick(space.victims)}) {
+        const moment place{.time = space.work_begin, .node = each};
+        drafted_fault fault{*space.fault_at(form, place, 2 * space.period), form.kind, each};
+        fault.length.reset();
+        (void)draft.add(std::move(fault));
+    }
+}
+
+}  // namespace partita::detail

@@ -1,0 +1,115 @@
+#include "search_worlds.hpp"
+
+#include <algorithm>
+
+#include <engine/editing/schedule_parts.hpp>
+
+namespace partita::detail {
+
+using namespace std::chrono_literals;
+
+search_worlds::search_worlds(const search_space& space)
+    : space_(space), usual_(space.undisturbed.application) {
+    // A given schedule may name the packets of the adapters.
+    if (space.offer.has_adapters && space.times_work() && space.undisturbed.deviations.empty())
+        usual_.parameters.emplace(adapter_start_parameter, "early");
+    booted_.push_back(usual_);
+}
+
+void search_worlds::learn(const trial_report& report) {
+    const std::uint64_t work = 1 + report.work - report.tally.setup_work;
+    if (!setup_work_) setup_work_ = report.tally.setup_work;
+    work_ += work;
+    const std::vector<duration>& times = report.tally.timeline.step_times;
+    // The counts of an aged trial include its set-up.
+    if (report.verdict != verdict::holds || report.tally.setup_work > 2 * *setup_work_ ||
+        times.empty())
+        return;
+    std::uint64_t calls = 1;
+    for (const function_outcomes& each : report.tally.operations) calls += each.ok;
+    work_per_call_ = std::min(work_per_call_, 1 + work / calls);
+    work_per_minute_ =
+        std::min(work_per_minute_,
+                 1 + work * (1min / 1s) / static_cast<std::uint64_t>(1 + times.back() / 1s));
+}
+
+void search_worlds::note(application_reference world) {
+    constexpr std::size_t worlds_max = 32;
+    for (const std::string_view each : {late_seed_parameter, setup_sync_parameter}) {
+        if (space_.is_free(each)) world.parameters.erase(std::string(each));
+    }
+    if (setup_work_ == 0 || std::ranges::count(booted_, world) != 0) return;
+    ++boots_;
+    if (booted_.size() == worlds_max) booted_.erase(booted_.begin());
+    booted_.push_back(std::move(world));
+}
+
+rc::Gen<application_reference> search_worlds::any(bool is_aged) const {
+    return rc::gen::exec([this, is_aged] {
+        constexpr std::int64_t seeds = 1'000'000;
+        const bool has_late_seed = space_.app.prologue && space_.is_free(late_seed_parameter);
+        application_reference world = is_aged ? aged_.value() : gen::pick(booted_);
+        const std::string seed = std::to_string(*gen::between(1, seeds));
+        if (!is_aged && (boots_ <= space_.app.varied_values.size() ||
+                         boots_ * setup_work_.value_or(0) * odds::work_per_boot_work <= work_)) {
+            world = usual_;
+            // The other values are declared because they reach more code.
+            for (const auto& [name, values] : space_.app.varied_values) {
+                if (!*gen::one_in(2 * std::ssize(values) + 1))
+                    world.parameters.emplace(name, gen::pick(values));
+            }
+            if (!has_late_seed) world.parameters.emplace("seed", seed);
+            if (*gen::coin()) world.parameters.emplace("latency", jittering_latency);
+        }
+        if (has_late_seed) world.parameters.emplace(late_seed_parameter, seed);
+        return world;
+    });
+}
+
+bool search_worlds::can_age() const {
+    return space_.app.prologue && space_.is_free(aged_updates_parameter) &&
+           space_.is_free(aged_minutes_parameter);
+}
+
+std::optional<application_reference> search_worlds::take_ageing() {
+    if (work_ < next_ageing_ || !can_age() || space_.is_off("aged") ||
+        !space_.undisturbed.deviations.empty())
+        return std::nullopt;
+    const std::uint64_t budget = work_ / odds::work_per_ageing_work;
+    const std::uint64_t updates_max = space_.offer.draw_calls ? odds::aged_updates_max : 0;
+    const std::uint64_t minutes =
+        std::min<std::uint64_t>(odds::aged_minutes_max, budget / 2 / work_per_minute_);
+    const std::uint64_t updates =
+        std::min(updates_max, (budget - minutes * work_per_minute_) / work_per_call_);
+    const bool is_last = updates == updates_max && std::cmp_equal(minutes, odds::aged_minutes_max);
+    next_ageing_ = is_last ? UINT64_MAX : work_ * odds::work_per_ageing_work;
+    application_reference world = usual_;
+    world.parameters.emplace(aged_updates_parameter, std::to_string(updates));
+    world.parameters.emplace(aged_minutes_parameter, std::to_string(minutes));
+    return world;
+}
+
+void search_worlds::learn_ageing(const application_reference& world, const trial_report& report) {
+    if (report.verdict == verdict::holds) {
+        aged_ = world;
+        return;
+    }
+    next_ageing_ = UINT64_MAX;
+    ageing_failure_ = report.violation.value().explanation;
+}
+
+void search_worlds::report(explore_outcome& outcome) const {
+    if (!ageing_failure_.empty()) {
+        outcome.add_shortfall("faults in an aged system, which does not hold without them: " +
+                              ageing_failure_);
+    } else if (aged_) {
+        outcome.left_out.push_back(
+            "a system older than " + aged_->parameters.at(std::string(aged_updates_parameter)) +
+            " updates and " + aged_->parameters.at(std::string(aged_minutes_parameter)) +
+            " minutes");
+    } else if (can_age()) {
+        outcome.left_out.emplace_back("an aged system");
+    }
+}
+
+}  // namespace partita::detail

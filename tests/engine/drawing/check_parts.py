@@ -1,0 +1,145 @@
+"""The parts of the random search, and the lines of a file that widen it."""
+import json
+import pathlib
+import unittest
+
+from cluster_case import ClusterCase, write
+
+# A set in a file. It syncs a second after a write, and can break when it is old.
+STORE = """import json, os, select, socket, time
+log, start, due = open('log', 'a+', buffering=1), time.time(), None
+os.fsync(os.open('.', 0))
+log.seek(0)
+values = log.read().split()
+assert 'old' not in values
+server = socket.socket(type=socket.SOCK_DGRAM)
+server.bind(('', 7))
+while True:
+    if due and time.time() >= due:
+        due = os.fsync(log)
+    if not select.select([server], [], [], 0.25 if due else None)[0]:
+        continue
+    data, peer = server.recvfrom(99999)
+    call = json.loads(data)
+    if call['f'] == 'add':
+        values.append(call['value'])
+        is_old = time.time() > start + int(os.environ['AGE'])
+        print(call['value'], 'old' * is_old, file=log)
+        due = due or time.time() + 1
+    answer = {'value': sorted(set(map(int, values)))} if call['f'] == 'read' else {}
+    server.sendto(json.dumps(answer).encode(), peer)
+"""
+ADAPTER = """import _socket, sys
+print('started', file=sys.stderr)
+for line in sys.stdin:
+    link = _socket.socket(2, 2)
+    link.settimeout(0.1)
+    try:
+        link.sendto(line.encode(), (b'db', 7))
+        print(link.recv(99999).decode(), flush=True)
+    except OSError:
+        print('{"error": "silent"}', flush=True)
+    link.close()
+"""
+
+
+class PartCase(ClusterCase):
+    def store(self, *lines, age=10**9):
+        write("store.py", STORE)
+        write("adapter.py", ADAPTER)
+        return self.cluster(f"env AGE={age}", "node db: /usr/bin/python3 -S store.py",
+                            "ready db: sleep 1", "workload: set",
+                            "adapter: /usr/bin/python3 -S adapter.py", *lines)
+
+    def trials(self, *words):
+        pathlib.Path("trials").unlink(missing_ok=True)
+        self.report("explore", *words, "--trial-log=trials")
+        return [json.loads(it) for it in pathlib.Path("trials").read_text().splitlines()]
+
+
+class RecentLosses(PartCase):
+    def test_a_power_loss_may_take_only_the_updates_of_that_time(self):
+        lines = "op add 1", "wait 100ms", "op read", "wait 700ms", "fault crash db"
+        for promise, code in ("after 2s", 0), ("after 500ms", 1), ("on", 1):
+            with self.subTest(promise):
+                self.account(self.store(f"durable: {promise}"), *lines, code=code)
+
+    def test_a_search_holds_only_if_the_time_is_long_enough(self):
+        for time, code in ("2s", 0), ("100ms", 1):
+            self.report("explore", self.store(f"durable: after {time}", "faults: crash"),
+                        "--trials=12", "--no-shrink", code=code)
+
+    def test_a_bad_time_is_refused(self):
+        for words in "after", "after 0s", "after 2h", "2s":
+            self.text("run", self.store(f"durable: {words}"), code=2)
+
+
+class Ages(PartCase):
+    def test_the_set_up_has_the_updates_and_the_time(self):
+        file, lines = self.store(age=3600), ("op add 1", "wait 2s", "fault kill db")
+        self.account(file, "--set=aged-minutes=59", *lines)
+        self.account(file, "--set=aged-minutes=61", *lines, code=1)
+        counts = [self.report("explore", file, "--trials=1", f"--set=aged-updates={it}")
+                  ["tested"]["operations"]["add"]["ok"] for it in (0, 50)]
+        self.assertEqual(counts[1] - counts[0], 50)
+
+    def test_a_bad_age_is_refused(self):
+        for setting in "aged-minutes=2h", "aged-updates=100001":
+            self.text("run", self.store(), f"--set={setting}", code=2)
+
+
+class AgedSearches(PartCase):
+    def test_a_default_search_finds_a_bug_that_needs_an_hour(self):
+        report = self.report("explore", self.store("faults: kill", age=3600), "--trials=2000",
+                             "--no-shrink", code=1)
+        self.assertIn("aged-minutes", report["schedule"]["application"]["parameters"])
+
+
+class Clients(PartCase):
+    def test_a_search_starts_the_adapters_in_the_set_up(self):
+        file = self.store("faults: kill")
+        dense = next(it for it in self.trials(file, "--trials=6") if it["shape"] == "dense")
+        self.assertEqual(dense["schedule"]["application"]["parameters"]["adapter-start"], "early")
+        for start, count in ("early", 3), ("late", 1):
+            text = self.text("run", file, "--set=logs=on", f"--set=adapter-start={start}",
+                             "--with=op add 1")
+            self.assertEqual(text.count("started"), count)
+
+    def test_a_result_names_clients_that_take_most_of_the_work(self):
+        file = self.cluster("node db: sleep infinity", "faults: pause",
+                            "client: sh -c 'for _ in $(seq 1000); do /bin/true; done; sleep 1'")
+        self.assertIn("note: the clients took", self.text("explore", file, "--trials=15"))
+
+
+class Switches(PartCase):
+    def test_each_part_of_a_search_of_actors_can_be_switched_off(self):
+        search = "explore", "payments", "--nodes=3", "--tolerance=3", "--trials=400"
+        parts = "ambushes", "majority", "noise", "sweep", "pool", "long"
+        digests = {self.report(*search, f"--without={it}")["digest"] for it in parts}
+        self.assertEqual(len(digests | {self.report(*search)["digest"]}), len(parts) + 1)
+        self.assertIn("expected one of", self.text(*search, "--without=luck", code=2))
+
+    def test_at_most_all_lets_all_nodes_be_faulty_together(self):
+        def most_frozen(limit):
+            file = self.cluster(*(f"node {it}: sleep 1000" for it in "abc"), "client: sleep 30",
+                                f"faults: freeze, at most {limit}")
+            most = 0
+            for trial in self.trials(file, "--trials=40"):
+                count = 0
+                for step in trial["schedule"]["steps"]:
+                    count += {"freeze": 1, "thaw": -1}.get(step.get("fault", {}).get("name"), 0)
+                    most = max(most, count)
+            return most
+        self.assertEqual([most_frozen(it) for it in (1, 2, "all")], [1, 2, 3])
+
+
+class Windows(PartCase):
+    def test_a_deviation_counts_the_sites_of_its_window_and_a_shrink_fixes_its_ordinal(self):
+        file = write("a.schedule", f"app processes cluster={self.store()}", "op add 1", "wait 3s",
+                     "op add 2", "wait 3s", "crash db at sync log #1 for 1s during 3s..6s")
+        self.assertIn("lacks 2", self.text("run", file, code=1))
+        self.assertNotIn("during", self.text("shrink", file, code=1).split("after:")[1])
+
+
+if __name__ == "__main__":
+    unittest.main()
