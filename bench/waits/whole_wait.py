@@ -24,8 +24,7 @@ BUGS = [
     Bug("redis", ROOT / "bench" / "waits" / "redis" / "redis.cluster", "always", "everysec"),
     Bug("shop", ROOT / "bench" / "bugs" / "programs" / "shop" / "shop.cluster",
         "node payments: ", "node payments: env BUG=two-writes "),
-    Bug("etcd", SERVERS / "etcd" / "etcd.cluster", "--print-value-only",
-        "--print-value-only --consistency s"),
+    Bug("etcd", SERVERS / "etcd" / "etcd.cluster", "./adapter.py", "./adapter.py stale"),
     Bug("zookeeper", SERVERS / "zookeeper" / "zookeeper.cluster", "-Xmx128m",
         "-Xmx128m -Dzookeeper.forceSync=no")]
 

@@ -1,23 +1,35 @@
 #!/usr/bin/python3
 """Each number is a message in the stream `set`."""
 import base64
+import itertools
 import json
+import os
 import socket
 import sys
-import time
 from typing import Any, Iterable
 
+from connections import Connections
 from set_adapter import retry, serve
 
 
+def connect(server: str) -> socket.socket:
+    link = socket.create_connection((server, 4222), timeout=1)
+    link.sendall(b'CONNECT {"verbose":false}\r\nSUB %s.%s.* 1\r\n' % (INBOX, server.encode()))
+    return link
+
+
+INBOX = os.urandom(8).hex().encode()
+connections = Connections(connect)
+numbers = itertools.count()
+
+
 def request(server: str, subject: str, body: object) -> Any:
-    text, inbox = json.dumps(body), f"inbox.{time.time_ns()}"
-    with socket.create_connection((server, 4222), timeout=1) as connection:
-        connection.sendall(f'CONNECT {{"verbose":false}}\r\nSUB {inbox} 1\r\n'
-                           f"PUB {subject} {inbox} {len(text)}\r\n{text}\r\n".encode())
-        lines = connection.makefile()
-        next(line for line in lines if line.startswith("MSG"))
-        reply = json.loads(lines.readline())
+    text, inbox = json.dumps(body), f"{INBOX.decode()}.{server}.{next(numbers)}"
+    with connections.to(server) as stream:
+        stream.write(f"PUB {subject} {inbox} {len(text)}\r\n{text}\r\n".encode())
+        stream.flush()
+        next(line for line in stream if line.startswith(f"MSG {inbox} ".encode()))
+        reply = json.loads(stream.readline())
     if "error" in reply:
         raise OSError(reply["error"])
     return reply

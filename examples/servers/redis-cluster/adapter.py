@@ -1,14 +1,22 @@
 #!/usr/bin/python3
 """Each number is a key, so the numbers are spread over the masters."""
-from typing import Any, Iterable
+import contextlib
+from typing import Any, Iterable, Iterator
 
 from redis.cluster import ClusterNode, RedisCluster  # type: ignore[import]
 from set_adapter import serve
 
+idle: list[Any] = []
 
-def connect() -> Any:
+
+@contextlib.contextmanager
+def connect() -> Iterator[Any]:
+    """Keeps the connections and the map of the slots, until a call fails."""
     servers = [ClusterNode(f"redis{index}", 6379) for index in (1, 2, 3)]
-    return RedisCluster(startup_nodes=servers, socket_timeout=1, cluster_error_retry_attempts=1)
+    cluster = idle.pop() if idle else RedisCluster(
+        startup_nodes=servers, socket_timeout=1, cluster_error_retry_attempts=1)
+    yield cluster
+    idle.append(cluster)
 
 
 def pipeline(master: ClusterNode) -> Any:
