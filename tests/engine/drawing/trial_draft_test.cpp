@@ -66,6 +66,7 @@ TEST_F(drafts, under_a_given_tolerance_a_node_is_faulty_until_it_is_ready) {
     EXPECT_TRUE(kill("n1", 1s));
     EXPECT_FALSE(kill("n2", 9s));
     draft.work.steps.emplace(5s, space.offer.ready_step.value());
+    EXPECT_FALSE(kill("n2", 5s));
     EXPECT_TRUE(kill("n2", 9s));
 }
 

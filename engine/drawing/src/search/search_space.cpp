@@ -85,7 +85,11 @@ search_space::search_space(const search_setting& search)
       custom(sample_custom_faults(app)),
       user_lines(app, undisturbed,
                  !needs_commands(app) ? !options.base || options.has_usual_workload
-                                      : !options.base && !commands.empty()) {}
+                                      : !options.base && !commands.empty()) {
+    // A file with only written clients has no offer, but may have `ready` lines.
+    if (!app.cluster_offer && app.prologue && app.find_command(ready_step_name) != nullptr)
+        offer.ready_step = command{.node = {}, .name = ready_step_name, .arguments = {}};
+}
 
 void search_space::measure(const measured_trial& trial) {
     period = period_in(trial);

@@ -101,10 +101,11 @@ bool trial_draft::awaits_readiness() const {
            space_->plan.tolerance < space_->nodes.size();
 }
 
-duration trial_draft::time_of_next(const step& line, duration from) const {
+duration trial_draft::end_of_next(const step& line, duration from) const {
     const auto next = std::find_if(work.steps.upper_bound(from), work.steps.end(),
                                    [&](const auto& it) { return it.second == line; });
-    return next == work.steps.end() ? duration::max() : next->first;
+    // All that happens while the step waits has its time.
+    return next == work.steps.end() ? duration::max() : next->first + 1ns;
 }
 
 void trial_draft::add_outages(const drafted_fault& fault, std::vector<outage>& all) const {
@@ -127,7 +128,7 @@ void trial_draft::add_outages(const drafted_fault& fault, std::vector<outage>& a
             }
         }
         const duration ready =
-            awaits_readiness() ? time_of_next(*space_->offer.ready_step, end) : end;
+            awaits_readiness() ? end_of_next(*space_->offer.ready_step, end) : end;
         // A system that may lose its majority still needs some nodes that have their memory. So
         // the recoveries count then, but only among each other.
         const bool needs_majority = 2 * std::size_t{space_->plan.tolerance} <= space_->nodes.size();
@@ -147,7 +148,7 @@ bool trial_draft::tolerates(std::vector<outage> added, bool is_full_stop) const 
         const auto* const request = std::get_if<command>(&each);
         if (request == nullptr || !space_->offer.changed_node) continue;
         if (const auto node = space_->offer.changed_node(*request))
-            all.push_back({time, time_of_next(await_step{}, time), *node});
+            all.push_back({time, end_of_next(await_step{}, time), *node});
     }
     std::erase_if(all,
                   [&](const outage& it) { return it.begin >= own.end || own.begin >= it.end; });

@@ -83,7 +83,7 @@ class trial_draft {
 
     void drop_blocked_commands(timed_steps&) const;
     void complete(drafted_fault&) const;
-    [[nodiscard]] duration time_of_next(const step&, duration from) const;
+    [[nodiscard]] duration end_of_next(const step&, duration from) const;
     void add_outages(const drafted_fault&, std::vector<outage>&) const;
     [[nodiscard]] bool tolerates(std::vector<outage> added, bool is_full_stop) const;
 
