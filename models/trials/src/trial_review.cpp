@@ -99,8 +99,10 @@ void review_hurry(const prepared_schedule& prepared, std::span<const decision> d
     query.outwaits_deviations = true;
     workspace own;
     const trial_query plain{.outwaits_deviations = true};
-    if (run_unreviewed(prepared, decisions, plain, {.detail = config.detail}, own, ignored)
-            .verdict == verdict::violated)
+    const outcome longer =
+        run_unreviewed(prepared, decisions, plain, {.detail = config.detail}, own, ignored);
+    if (longer.verdict == verdict::violated && longer.met == report.met &&
+        same_failure(longer.violation.value(), report.violation.value()))
         return;
     if (config.listener != nullptr) config.listener->discard_events();
     // A search would otherwise put faults into the added time, and never end.

@@ -116,6 +116,14 @@ TEST(zoo, finds_nothing_in_correct_variants) {
     }
 }
 
+TEST(zoo, a_correct_variant_has_its_whole_time_to_settle_after_a_late_message) {
+    const schedule late = *parse_schedule(
+        "app primary-backup variant=acked\nn2 write y 1\ndelay n1 -> n3 replicate #1 by 34s\n");
+    const auto family = std::ranges::find(zoo(), late.application.name,
+                                          [](const bug_family& it) { return it.application.name; });
+    EXPECT_EQ(run(family->application, late).verdict, verdict::holds);
+}
+
 TEST(zoo, has_correct_variants_without_a_bug) {
     for (const bug_family& family : zoo()) {
         for (const std::string& line : family.correct) {
