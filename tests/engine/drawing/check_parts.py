@@ -69,6 +69,14 @@ class RecentLosses(PartCase):
             self.report("explore", self.store(f"durable: after {time}", "faults: crash"),
                         "--trials=12", "--no-shrink", code=code)
 
+    def test_a_write_that_has_survived_must_give_way_to_a_later_one(self):
+        file = self.cluster("workload: kv", "durable: after 2s",
+                            "op put: sh -c 'test -e ${key} || echo ${value} > ${key}; sync'",
+                            "op get: sh -c 'test ! -e ${key} || cat ${key}'")
+        lines = "op put 1 7", "wait 1s", "fault crash store", "fault restart store", "wait 9s"
+        self.account(file, *lines)
+        self.account(file, *lines, "op put 1 8", code=1)
+
     def test_a_bad_time_is_refused(self):
         for words in "after", "after 0s", "after 2h", "2s":
             self.text("run", self.store(f"durable: {words}"), code=2)
