@@ -21,7 +21,8 @@ def post(server: str, path: str, content: dict[str, object]) -> Any:
         status = stream.readline()
         if status.split()[1:2] != [b"200"]:
             raise OSError(status)
-        headers = dict(it.split(b": ", 1) for it in iter(lambda: stream.readline().strip(), b""))
+        lines = (it.partition(b": ") for it in iter(lambda: stream.readline().strip(), b""))
+        headers = {name: value for name, _, value in lines}
         return json.loads(stream.read(int(headers[b"Content-Length"])))
 
 

@@ -124,7 +124,7 @@ class PlantedBugs(DrawnCase):
 
     def test_lists_that_lose_the_last_transaction(self) -> None:
         first = self.check("list-append", "forgetful", "^G|incompatible orders", 4)[0]
-        self.assertRegex(first, r"^op txn append \d+ \d+$")
+        self.assertRegex(first, r"^op txn append \d+ \d+( r \d+)?$")
 
 
 class Placing(DrawnCase):

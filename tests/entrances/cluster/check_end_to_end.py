@@ -213,7 +213,9 @@ class LongSuites(ShopCase):
         write("front.py", FRONT.replace("        self.send_response(call())", """        global bug
         bug = "wait" if self.headers["Gift"] else "none"
         self.send_response(call())"""))
-        text = self.text("explore", cluster, "--trials=80", "--no-save", "--kinds=hang", code=1)
+        others = (f"--without={it}" for it in ("sweep", "pool", "ambushes", "noise"))
+        text = self.text("explore", cluster, "--trials=80", "--no-save", "--kinds=hang", *others,
+                         code=1)
         self.assertIn("only-test=test_shop.py::test_gift", text)
 
     def test_only_more_skips_than_without_a_fault_are_a_failure(self):

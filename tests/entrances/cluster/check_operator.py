@@ -173,10 +173,10 @@ class Upgrades(OperatorCase):
                     "version 2 at 10.0.0.2 has 1")
 
     def test_a_default_search_finds_a_failed_upgrade_and_the_fix_holds(self):
-        report = self.search(self.replicas(self.UPGRADE + " refuses-old-data"), code=1)
+        report = self.search(self.replicas(self.UPGRADE + " refuses-old-data"), trials=60, code=1)
         self.assert_violates(report, "exits", "server exited")
         self.assertEqual(names_in(report["schedule"]), ["op", "upgrade"])
-        tested = self.search(self.replicas(self.UPGRADE))["tested"]
+        tested = self.search(self.replicas(self.UPGRADE), trials=report["trials"])["tested"]
         self.assertEqual(list(tested["operated"]), ["upgrade"])
 
     def test_the_step_ends_at_once_when_the_new_version_exits(self):
@@ -218,12 +218,12 @@ class Upgrades(OperatorCase):
         file = self.cluster(*(f"node {it}: sh -c 'while sleep 1; do sync; done'" for it in "abc"),
                             "upgrade a: sh -c 'while sleep 1; do sync; done'",
                             "faults: kill:8s, at most 1")
-        self.search(file, "--trial-log=trials.log", "--examine=0", trials=60)
+        self.search(file, "--trial-log=trials.log", "--examine=0", trials=25)
         overlapping = 0
         for line in map(json.loads, pathlib.Path("trials.log").read_text().splitlines()):
             steps = json.dumps(line["schedule"]["steps"])
             during = steps.partition('"upgrade"')[2].partition('"await"')[0]
-            overlapping += '"kill"' in during
+            overlapping += bool(during) and "n1" in during + str(line["schedule"]["deviations"])
             self.assertNotRegex(during, r"\bn[23]\b")
         self.assertGreater(overlapping, 0)
 

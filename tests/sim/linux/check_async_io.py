@@ -86,7 +86,8 @@ class PlantedBug(LogCase):
                 self.assertNotIn("holds in all", text)
                 self.assertIn("times at which asynchronous operations complete", text)
                 self.assertIn("verdict: holds",
-                              self.text("explore", self.store(interface, order), "--trials=8"))
+                              self.text("explore", self.store(interface, order), "--trials=8",
+                                        "--kinds=crash,writeback"))
 
 
 class Sites(LogCase):

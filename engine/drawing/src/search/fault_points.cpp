@@ -120,8 +120,8 @@ void fault_points::credit_ambushes(const known_trial& trial,
         std::set<class_key> matches;
         for (const auto& [key, places] : classes) {
             const site_class& name = trial.measured.classes.at(key.first);
-            for (const moment* const each :
-                 std::ranges::equal_range(places, fault.hit_time, {}, &moment::time)) {
+            for (const moment* const each : places) {
+                if (each->time != fault.hit_time) continue;
                 const site_label site = name.alias.empty() ? each->site : name.label_like(*each);
                 if (site.parts().stem() == stem) matches.insert(key);
             }
