@@ -315,7 +315,10 @@ schedule without_steps(const application& app, const schedule& input, std::size_
 }
 
 void shorten_trial(shrink_state& state) {
-    if (state.start.steps.size() <= short_trial_steps &&
+    // A lower limit would leave nothing for the other passes.
+    constexpr std::size_t trials_min = 100;
+    if ((state.start.steps.size() <= short_trial_steps ||
+         state.options.trials_max.value_or(trials_min) < trials_min) &&
         std::ranges::none_of(state.start.deviations, has_window))
         return;
     trial_cutter cutter(state);

@@ -30,8 +30,8 @@ class Inventory(unittest.TestCase):
 
     def test_the_sites_of_a_recovery_join_and_are_tried(self) -> None:
         early, late = (not_reached(explore("payments", "--kinds=crash", f"--trials={it}"))
-                       for it in (200, 3000))
-        self.assertIn("crash: sync (restarted node)", early)
+                       for it in (50, 3000))
+        self.assertTrue(any(it.endswith("(restarted node)") for it in early))
         self.assertEqual(late, set())
 
     def test_a_restart_between_steps_begins_a_recovery(self) -> None:

@@ -96,7 +96,7 @@ class ContinuedSearches(DepthCase):
         command = [PARTITA, "explore", file, "--seed=1", "--trials=40", "--no-shrink",
                    "--continue=searches.db"]
         codes = []
-        while len(codes) < 40 and 1 not in codes:
+        while len(codes) < 30 and 1 not in codes:
             codes.append(subprocess.run(command, capture_output=True).returncode)
         self.assertEqual((codes[0], codes[-1]), (0, 1))
 

@@ -299,7 +299,8 @@ class default_search final : public shape_table {
                 return calls_ && (calls_->has_single() || calls_->has_pair()) ? odds::call_share
                                                                               : 0;
             case part::recalled:
-                return recall_ && !recall_->empty() ? odds::pool_share : 0;
+                return recall_ && !recall_->empty() ? aimed_share(odds::pool_share) * aimed_share(1)
+                                                    : 0;
         }
         return 0;
     }
@@ -483,9 +484,10 @@ class default_search final : public shape_table {
     /// Returns whether the trial has shown something new.
     bool learn_origin(const trial_draft& draft, const drawn_trial& trial,
                       const trial_report& report) {
-        const bool has_new_sign = pool_.count(report, is_of(part::pool, trial));
+        const bool has_new_sign =
+            pool_.count(report, is_of(part::pool, trial) || is_of(part::recalled, trial));
         if (all_.work + (has_new_sign ? odds::reading_credit : 0) < next_measurement_ &&
-            !is_of(part::first_start, trial))
+            !is_of(part::first_start, trial) && !is_of(part::recalled, trial))
             return has_new_sign;
         next_measurement_ =
             std::max(next_measurement_, all_.work - std::min(all_.work, report.work)) +

@@ -205,7 +205,7 @@ void site_noise::add_light(trial_draft& draft, std::span<const moment> earlier) 
             const std::int64_t sites_per_fault = *gen::magnitude(2, odds::sites_per_noise_max);
             for (const auto& [stem, each] : type->stems) {
                 std::optional<drafted_fault> fault;
-                const std::int64_t first = counts.of(each);
+                const auto first = static_cast<std::int64_t>(counts.of(each));
                 for (auto left = std::min(each.count_in(draft), odds::noise_ordinals_max); left > 0;
                      --left) {
                     if (!random.chance(1, sites_per_fault)) continue;
@@ -231,7 +231,7 @@ void site_noise::add_heavy(trial_draft& draft, std::span<const moment> earlier) 
             std::optional<drafted_fault> fault = fault_in(each, *form, draft);
             if (!fault) continue;
             fault->details.clear();
-            const std::int64_t first = counts.of(each);
+            const auto first = static_cast<std::int64_t>(counts.of(each));
             set_ordinal(
                 std::get<deviation>(fault->line),
                 first + *gen::between(1, std::max<std::int64_t>(each.count_in(draft) - first, 2)));
