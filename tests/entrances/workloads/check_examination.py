@@ -137,9 +137,9 @@ class Steps(SetCase):
 
 class Searches(SetCase):
     def test_the_examination_finds_what_only_a_new_leader_shows_and_it_shrinks(self):
-        file = self.replicas("leader b-drops", "faults: pause")
-        self.assertEqual(self.search(file, "--trials=2", "--examine=0")["failing"], 0)
-        report = self.report("explore", file, "--trials=2", "--examine=100", code=1)
+        file, later = self.replicas("leader b-drops", "faults: pause"), "--set=first-start=off"
+        self.assertEqual(self.search(file, "--trials=2", "--examine=0", later)["failing"], 0)
+        report = self.report("explore", file, "--trials=2", "--examine=100", later, code=1)
         self.assertEqual(report["tested"]["examined_trials"], 1)
         entry = self.report("corpus", "show", report["counterexamples"][0])
         self.assertLessEqual(len(entry["schedule"]["steps"]), 5)

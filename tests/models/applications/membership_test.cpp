@@ -38,8 +38,9 @@ explore_outcome explore_usual_faults(const application& application, const std::
     fault_plan plan = fault_plan::usual().sized(fault_kind::crash, std::chrono::seconds(5));
     plan.membership = true;
     explore_options options{.seed = 3, .trials_max = trials};
-    // These two fall apart if many of their few messages are lost.
-    if (overlay == "scamp-v2" || overlay == "latest") options.parts_off = {"noise"};
+    // These fall apart if many of their few messages are lost.
+    if (overlay == "scamp-v2" || overlay == "hiscamp" || overlay == "latest")
+        options.parts_off = {"noise"};
     return explore(application, {application.name, {{"overlay", overlay}}}, plan, options);
 }
 

@@ -56,17 +56,17 @@ actor_sites::description describe_actor_site(const site_parts& site, actor_sites
 }  // namespace
 
 actor_sites::stem& actor_sites::stem_of(std::string_view label) {
-    const auto slot = stems_.insert(name_hash(label.substr(0, label.rfind(' '))));
-    if (slot.fresh) {
+    const auto [slot, is_new] = stems_.try_emplace(name_hash(label.substr(0, label.rfind(' '))));
+    if (is_new) {
         const site_parts site(label);
-        slot.value.has_class = has_actor_class(site);
-        slot.value.is_message = is_site_of(site_place::leaving, site);
-        slot.value.is_at_disk = is_site_of(site_place::disk, site);
-        slot.value.is_restart =
+        slot->second.has_class = has_actor_class(site);
+        slot->second.is_message = is_site_of(site_place::leaving, site);
+        slot->second.is_at_disk = is_site_of(site_place::disk, site);
+        slot->second.is_restart =
             site.relation() == site_relation::after &&
             site_parts(site.event()).verb() == site_of(event_kind::restart).verb;
     }
-    return slot.value;
+    return slot->second;
 }
 
 /// A trial lists a message again when it arrives, and an unsynced change again at a crash.

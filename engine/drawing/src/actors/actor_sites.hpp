@@ -11,7 +11,6 @@
 
 #include <partita/schedules/label_list.hpp>
 #include <partita/schedules/schedule.hpp>
-#include <partita/text/digest_table.hpp>
 
 namespace partita::detail {
 
@@ -67,7 +66,7 @@ class actor_sites {
     [[nodiscard]] bool is_repeated(stem&, std::string_view label) const;
     [[nodiscard]] std::optional<std::uint16_t> class_of(stem&, std::string_view label, phase);
 
-    digest_table<stem> stems_;
+    std::map<std::uint64_t, stem> stems_;  // by their digests
     std::vector<description> classes_;
     std::map<description, std::uint16_t> ids_;
     std::uint64_t trials_ = 0;
