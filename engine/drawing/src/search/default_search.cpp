@@ -484,6 +484,7 @@ class default_search final : public shape_table {
     /// Returns whether the trial has shown something new.
     bool learn_origin(const trial_draft& draft, const drawn_trial& trial,
                       const trial_report& report) {
+        if (clients_ == 0 && report.tally.clients > 1) return false;
         const bool has_new_sign =
             pool_.count(report, is_of(part::pool, trial) || is_of(part::recalled, trial));
         if (all_.work + (has_new_sign ? odds::reading_credit : 0) < next_measurement_ &&
@@ -494,6 +495,8 @@ class default_search final : public shape_table {
             odds::work_per_read_site * report.tally.timeline.site_times.size();
         const auto origin =
             std::make_shared<known_trial>(known_trial{draft, measured(trial.schedule, report)});
+        // No trial that builds on it may overlap more commands than are known to be safe.
+        origin->draft.clients = std::min(draft.clients, std::max<std::size_t>(clients_, 1));
         origin->draft.learn_times(origin->measured);
         // The examination has prolonged the last fault.
         const duration end = trial.is_altered ? origin->draft.end_of_faults() : duration::max();
