@@ -2,7 +2,7 @@
 import json
 import sys
 import time
-from typing import Callable, Iterable, TypeVar
+from typing import Any, Callable, Iterable, TypeVar
 
 Result = TypeVar("Result")
 
@@ -32,3 +32,18 @@ def serve(add: Callable[[str, int], object], read: Callable[[str], Iterable[int]
         except Exception as error:  # Each driver has its own classes.
             answer["error"] = repr(error)
         print(json.dumps(answer), flush=True)
+
+
+class Kept:
+    """One connection of a driver to each server. A new one costs more than a call."""
+
+    def __init__(self, connect: Callable[[str], Any]) -> None:
+        self.connect = connect
+        self.idle: dict[str, Any] = {}
+
+    def call(self, server: str, action: Callable[[Any], Result]) -> Result:
+        """After an error, a late reply could be taken for the next one, so the connection ends."""
+        connection = self.idle.pop(server, None) or self.connect(server)
+        result = action(connection)
+        self.idle[server] = connection
+        return result
