@@ -124,6 +124,8 @@ result<void> check_message_types(const application& application, const schedule&
         if (sent.size() > wording.listed_bytes_max)
             sent = sent.substr(0, sent.rfind(", ", wording.listed_bytes_max)) + ", ...";
         const bool exists = wording.message_types.empty() && find_message_type(name_hash(type));
+        // A schedule of a search has many such lines, and must still run after a fix.
+        if (exists && std::ranges::count(report.met, true) != 0) continue;
         const std::string problem =
             exists ? "this workload sends no '" + type + "' between nodes" +
                          (sent.empty() ? "" : ", only " + sent)
