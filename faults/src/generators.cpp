@@ -61,6 +61,13 @@ rc::Gen<bool> one_in(std::int64_t count) {
 
 rc::Gen<bool> coin() { return rc::gen::arbitrary<bool>(); }
 
+rc::Gen<bool> seldom() { return one_in(3); }
+
+rc::Gen<std::uint64_t> below(std::uint64_t count) {
+    PARTITA_ASSERT(count != 0);
+    return rc::gen::cast<std::uint64_t>(between(0, static_cast<std::int64_t>(count) - 1));
+}
+
 rc::Gen<std::uint64_t> seed() {
     return rc::gen::resize(rc::kNominalSize, rc::gen::arbitrary<std::uint64_t>());
 }

@@ -143,7 +143,7 @@ constexpr std::array crash_includes{fault_kind::kill};
 
 placed_fault place_power_loss(const placement_draw& draw) {
     placed_fault fault = place_at_node(draw);
-    if (draw.plan.allows(fault_kind::writeback) && !*gen::one_in(4))
+    if (draw.plan.allows(fault_kind::writeback) && !*gen::seldom())
         fault.details =
             *gen::coin() ? draw_kept_changes(draw) : unordered_changes(draw, *gen::seed());
     if (draw.plan.allows(fault_kind::disk_corruption) && *gen::coin())

@@ -245,7 +245,7 @@ placed_fault place_cut(const placement_draw& draw) {
     const moment& place = draw.place;
     const std::optional<duration> length = draw.length();
     // Most cuts are complete, because only those are sure to cause a failover.
-    const bool is_complete = !*gen::one_in(3);
+    const bool is_complete = !*gen::seldom();
     if (!place.site.empty())
         return draw.at_site(is_complete    ? "isolate"
                             : *gen::coin() ? "mute"

@@ -22,6 +22,10 @@ namespace partita::gen {
 [[nodiscard]] rc::Gen<duration> magnitude(duration low, duration high);
 [[nodiscard]] rc::Gen<bool> one_in(std::int64_t count);
 [[nodiscard]] rc::Gen<bool> coin();
+/// One in three: for an alternative that finds less than the usual way, but finds other things.
+[[nodiscard]] rc::Gen<bool> seldom();
+/// From 0 to `count` - 1. Requires: `count` > 0.
+[[nodiscard]] rc::Gen<std::uint64_t> below(std::uint64_t count);
 [[nodiscard]] rc::Gen<std::uint64_t> seed();
 /// Requires: some weight is above 0.
 [[nodiscard]] rc::Gen<std::size_t> weighted_index(std::vector<std::uint64_t> weights);
@@ -29,6 +33,27 @@ namespace partita::gen {
 /// Within rc::gen::exec, an element of a range that is not empty. rc::gen::elementOf would copy it.
 [[nodiscard]] decltype(auto) pick(auto&& items) {
     return *std::next(std::begin(items), *between(0, std::ssize(items) - 1));
+}
+
+/// Within rc::gen::exec. Requires: some item has a weight above 0.
+[[nodiscard]] decltype(auto) pick(auto&& items, const auto& weight_of) {
+    std::vector<std::uint64_t> weights;
+    weights.reserve(std::size(items));
+    for (const auto& each : items) weights.push_back(weight_of(each));
+    return *std::next(std::begin(items),
+                      static_cast<std::ptrdiff_t>(*weighted_index(std::move(weights))));
+}
+
+/// Within rc::gen::exec.
+void shuffle(auto& items) {
+    for (std::size_t left = items.size(); left > 1; --left)
+        std::swap(items[left - 1], items[*below(left)]);
+}
+
+/// Calls `draw` once within rc::gen::exec. Common headers pass a seed in place of a generator, so
+/// that they need not include RapidCheck.
+[[nodiscard]] auto sample(std::uint64_t seed, const auto& draw) {
+    return rc::gen::exec([&draw] { return draw(); })(rc::Random(seed), rc::kNominalSize).value();
 }
 
 /// For fault_placement::generator.
