@@ -12,7 +12,7 @@ std::optional<std::string> setup_identity(const prepared_schedule& prepared,
                                           bool uses_late_seed) {
     const settings& parameters = prepared.settings;
     const bool has_early_sites =
-        parameters.has(first_start_parameter) && parameters.is(first_start_parameter, "on");
+        parameters.has(first_start_parameter) && !parameters.is(first_start_parameter, "off");
     if (!prepared.application->prologue || has_early_sites ||
         (contents != wanted::sites && contents != wanted::tally))
         return std::nullopt;

@@ -57,6 +57,7 @@ enum class excuse : std::uint8_t {
     drawn_wait,
     cut_trial,
     test_alone,
+    setup_fault,
     no_success,
     overlap,
     survey,

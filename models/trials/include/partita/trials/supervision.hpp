@@ -21,6 +21,8 @@ namespace partita::detail {
 inline constexpr std::string_view disk_exits_parameter = "disk-exits";
 /// With `on`, the first start of each server has sites, although it belongs to the set-up.
 inline constexpr std::string_view first_start_parameter = "first-start";
+/// Its value for faults during the commands of `setup:` lines.
+inline constexpr std::string_view setup_commands_value = "setup";
 /// With `off`, the files that the servers have written stay as they are after the set-up.
 inline constexpr std::string_view setup_sync_parameter = "setup-sync";
 /// `auto`, `off` or a duration; see delay_threshold_of(). No trial depends on it.
