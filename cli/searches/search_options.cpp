@@ -74,7 +74,7 @@ void declare_first_start(declaration& command, bool& is_judged) {
     command.toggle(
         "--first-start",
         "Also fail if a server does not survive a fault before its first acknowledgement "
-        "(default: only list it)",
+        "(default: only list it), and disturb `setup:` commands too",
         is_judged);
 }
 

@@ -5,10 +5,11 @@
 #include <string>
 #include <vector>
 
-#include <partita/runtime/random_source.hpp>
+#include <partita/faults/generators.hpp>
 #include <partita/runtime/thread_site_port.hpp>
 #include <partita/schedules/trial.hpp>
 
+/// Call the functions that draw within rc::gen::exec.
 namespace partita::detail {
 
 /// A place that surveys have reached, with the visits of all threads first, then those of each.
@@ -26,13 +27,13 @@ class place_table {
     }
     [[nodiscard]] bool has_own_code() const;
     /// Requires: it has a place.
-    [[nodiscard]] place_kind draw_kind(random_source&) const;
+    [[nodiscard]] place_kind draw_kind() const;
     /// Draws a group first, often of the program's own code, so that the runtime of its language
     /// does not get most stalls.
     /// Requires: it has a place of this kind.
-    [[nodiscard]] const surveyed_place& draw_place(place_kind, random_source&) const;
+    [[nodiscard]] const surveyed_place& draw_place(place_kind) const;
     /// Each place of the kind is equally likely. Requires: it has one.
-    [[nodiscard]] const surveyed_place& draw_any_place(place_kind, random_source&) const;
+    [[nodiscard]] const surveyed_place& draw_any_place(place_kind) const;
 
    private:
     using place_groups = std::map<std::uint64_t, std::vector<const surveyed_place*>>;
@@ -49,16 +50,15 @@ class place_table {
 };
 
 /// The shortest of a range of lengths, which ends at eight times that.
-[[nodiscard]] duration draw_stall_scale(random_source&);
-[[nodiscard]] duration draw_stall_length(duration scale, random_source&);
+[[nodiscard]] duration draw_stall_scale();
+[[nodiscard]] duration draw_stall_length(duration scale);
 
 /// From 0 to `count` - 1. Half of the draws favour small numbers: many races are at a first use.
-[[nodiscard]] std::uint64_t draw_offset(std::uint64_t count, random_source&);
+[[nodiscard]] std::uint64_t draw_offset(std::uint64_t count);
 [[nodiscard]] site_label label_of(const place_visits&, std::uint64_t ordinal);
 
 /// Returns the labels of one visit, or of up to `count_max` successive ones.
-[[nodiscard]] std::vector<site_label> draw_visits(const surveyed_place&, std::uint64_t count_max,
-                                                  random_source&);
+[[nodiscard]] std::vector<site_label> draw_visits(const surveyed_place&, std::uint64_t count_max);
 
 /// Adds a stall, unless the schedule has one at that site.
 void add_stall(schedule&, const site_label&, duration length);

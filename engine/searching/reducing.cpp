@@ -24,7 +24,8 @@ bool exposes_first_start(const schedule& input) {
         return entry != parameters.end() && entry->second == value;
     };
     return has(partita::detail::setup_sync_parameter, "off") ||
-           has(partita::detail::first_start_parameter, "on");
+           has(partita::detail::first_start_parameter, "on") ||
+           has(partita::detail::first_start_parameter, partita::detail::setup_commands_value);
 }
 
 /// A failure that needs the first start of a server counts because an operation had been

@@ -5,7 +5,6 @@
 #include <engine/editing/schedule_parts.hpp>
 #include <partita/faults/fault.hpp>
 #include <partita/faults/fault_row.hpp>
-#include <partita/runtime/random_source.hpp>
 #include <partita/trials/application.hpp>
 #include <partita/trials/sampling.hpp>
 #include <partita/trials/system_kind.hpp>
@@ -20,20 +19,6 @@ namespace partita::detail {
 
 /// Returns the step that ends a fault. Unlike end(), it knows the application's custom faults.
 [[nodiscard]] fault_step ending_of(const application&, const fault_step&);
-
-const auto& pick(const auto& items, random_source& random) {
-    return items[random.below(items.size())];
-}
-
-/// Requires: some item has a weight above 0.
-const auto& pick_weighted(const auto& items, random_source& random, const auto& weight_of) {
-    std::uint64_t total = 0;
-    for (const auto& each : items) total += weight_of(each);
-    std::uint64_t rest = random.below(total);
-    auto chosen = std::begin(items);
-    for (; rest >= weight_of(*chosen); ++chosen) rest -= weight_of(*chosen);
-    return *chosen;
-}
 
 /// The most commands of a workload, and how many of them may overlap.
 struct workload_bounds {

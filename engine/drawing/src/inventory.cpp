@@ -55,39 +55,10 @@ fault_inventory::point_id fault_inventory::add(const fault_point& point) {
     } else if (digest % part_.count != part_.index) {
         added.turns = 1;  // another part has its first turn
     }
-    added.phase = static_cast<std::uint32_t>(digest);
     return match->second;
 }
 
 void fault_inventory::count_turn(point_id id) { ++entries_.at(id).turns; }
-
-std::optional<fault_inventory::point_id> fault_inventory::take_turn(
-    random_source& random, const std::function<bool(point_id)>& is_eligible) {
-    std::optional<point_id> chosen;
-    std::uint64_t total = 0;  // the points that are as due as the chosen one
-    for (point_id id = 0; id < entries_.size(); ++id) {
-        const entry& each = entries_[id];
-        if (chosen && each.turns > entries_[*chosen].turns) continue;
-        if (is_eligible && !is_eligible(id)) continue;
-        if (chosen && each.turns < entries_[*chosen].turns) total = 0;
-        if (random.below(++total) == 0) chosen = id;
-    }
-    if (chosen && entries_[*chosen].turns++ == 0) {
-        entries_[*chosen].phase = static_cast<std::uint32_t>(random.next());
-    }
-    return chosen;
-}
-
-// Multiples of the golden ratio divide a circle evenly however many of them there are, so each turn
-// falls into one of the widest gaps that the earlier ones have left.
-std::size_t fault_inventory::occurrence_of(point_id id, std::size_t count) const {
-    constexpr std::uint32_t golden_step = 0x9e37'79b9;
-    constexpr unsigned position_bits = 32;
-    PARTITA_ASSERT(count > 0);
-    const entry& point = entries_.at(id);
-    const std::uint32_t position = point.phase + point.turns * golden_step;
-    return (std::uint64_t{position} * count) >> position_bits;
-}
 
 void fault_inventory::note_tried(point_id id) {
     if (!std::exchange(entries_.at(id).is_tried, true)) ++tried_;

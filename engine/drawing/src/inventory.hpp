@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include <partita/runtime/random_source.hpp>
+#include <partita/runtime/ids.hpp>
 #include <partita/trials/explore.hpp>
 
 namespace partita::detail {
@@ -40,12 +40,7 @@ class fault_inventory {
     point_id add(const fault_point&);
     [[nodiscard]] std::size_t size() const { return entries_.size(); }
 
-    /// Chooses among the eligible points one that has had the fewest turns, and counts its turn.
-    [[nodiscard]] std::optional<point_id> take_turn(
-        random_source&, const std::function<bool(point_id)>& is_eligible = {});
     [[nodiscard]] std::uint32_t turns_of(point_id id) const { return entries_.at(id).turns; }
-    /// Which of `count` > 0 occurrences the point's latest turn should have.
-    [[nodiscard]] std::size_t occurrence_of(point_id, std::size_t count) const;
 
     /// Counts a turn that the caller has chosen.
     void count_turn(point_id);
@@ -63,7 +58,6 @@ class fault_inventory {
    private:
     struct entry {
         std::uint32_t turns = 0;
-        std::uint32_t phase = 0;  ///< where its first turn is among the occurrences, of 2^32
         bool is_tried = false;
         bool is_only_remembered = false;  ///< that it was tried
     };

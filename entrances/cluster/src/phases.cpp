@@ -190,6 +190,28 @@ void judge_first_start(live_trial& trial, const cluster_layout& cluster,
     trial.take("check recovers");
 }
 
+/// Those of `setup:` lines, which are clients of the servers.
+void run_setup_commands(live_trial& trial, const cluster_layout& cluster,
+                        const settings& parameters) {
+    const std::vector<node_id> hosts = cluster.nodes_with(host_role::setup);
+    request<start_client>(trial, hosts);
+    if (hosts.empty() || !parameters.is(first_start_parameter, setup_commands_value))
+        return await_setup<setup_done>(trial, cluster, hosts);
+    std::set<node_id>& exposed = resources_of(trial, cluster).starting;
+    for (const node_id each : cluster.nodes_with(host_role::server)) exposed.insert(each);
+    try {
+        await_setup<setup_done>(trial, cluster, hosts);
+    } catch (const bound_reached&) {
+        // A command need not survive a fault, but the servers must.
+        exposed.clear();
+        if (trial.control()->deviations_met() != 0 &&
+            recover_servers(trial, cluster, *recovery_bound(parameters.value("recovers"))))
+            trial.take("wait 1s");  // as in await_connections()
+        throw;
+    }
+    end_first_start(trial, cluster, parameters);
+}
+
 void run_first_command(live_trial& trial, const cluster_layout& cluster,
                        const settings& parameters) {
     const cluster_host* const starter = cluster.template_host();
@@ -219,8 +241,7 @@ void run_setup(live_trial& trial, const cluster_layout& cluster, const settings&
                            nodes_where(cluster, [](const cluster_host& it) { return it.is_task; }));
     await_connections(trial, cluster);
     if (parameters.is(first_start_parameter, "on")) end_first_start(trial, cluster, parameters);
-    request<start_client>(trial, cluster.nodes_with(host_role::setup));
-    await_setup<setup_done>(trial, cluster, cluster.nodes_with(host_role::setup));
+    run_setup_commands(trial, cluster, parameters);
     if (cluster.awaits_announcement) {
         // A client may be the one that announces it.
         request<start_client>(trial, cluster.nodes_with(host_role::client));

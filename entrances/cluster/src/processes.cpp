@@ -1,6 +1,7 @@
 // The application `processes`: its parameters, commands and properties.
 
 #include <partita/applications/processes.hpp>
+#include <partita/faults/generators.hpp>
 
 #include <algorithm>
 #include <filesystem>
@@ -234,10 +235,15 @@ void add_template(application& app, const test_template& tests) {
     const std::vector<std::string> suites = tests.suites();
     app.workload = tests.only(suites.front()).usual_steps();
     app.draw_workload = [tests, suites](schedule& draft, random_source& random) {
-        if (suites.size() == 1) return tests.draw_steps(draft, random);
-        const std::string& drawn = suites.at(random.below(suites.size()));
-        const auto suite = draft.application.parameters.try_emplace(suite_parameter, drawn).first;
-        tests.only(suite->second).draw_steps(draft, random);
+        draft = gen::sample(random.next(), [&] {
+            schedule trial = draft;
+            std::string suite = gen::pick(suites);
+            if (suites.size() > 1)
+                suite =
+                    trial.application.parameters.try_emplace(suite_parameter, suite).first->second;
+            tests.only(suite).draw_steps(trial);
+            return trial;
+        });
     };
     if (suites.size() > 1) {
         app.parameters.push_back(
@@ -312,8 +318,8 @@ std::map<std::string, std::string> image_surroundings(const cluster_layout& clus
 std::vector<parameter> setup_parameters() {
     return {{std::string(first_start_parameter),
              "off",
-             "allow deviations in the first start of each server, within the set-up",
-             {"off", "on"}},
+             "allow deviations in the first start of each server, or during `setup:` commands",
+             {"off", "on", std::string(setup_commands_value)}},
             {std::string(setup_sync_parameter),
              "on",
              "sync the files that the servers have written at the end of the set-up",

@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 
+#include <partita/faults/generators.hpp>
 #include <partita/processes/process_actor.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
@@ -139,14 +140,12 @@ std::vector<step> test_template::usual_steps() const {
     return steps;
 }
 
-void test_template::draw_steps(schedule& draft, random_source& random) const {
+void test_template::draw_steps(schedule& draft) const {
     constexpr std::uint64_t seeds = 1'000;
     constexpr std::array<std::int64_t, 4> gaps_ms_max{0, 10, 100, 1'000};
-    const auto one_of = [&](const std::vector<std::string>& names) {
-        return names.at(random.below(names.size()));
-    };
+    const auto one_of = [&](const std::vector<std::string>& names) { return gen::pick(names); };
     const auto add_start = [&](const std::string& name) {
-        draft.steps.push_back(start_step(name, 1 + random.below(seeds)));
+        draft.steps.push_back(start_step(name, 1 + *gen::below(seeds)));
     };
     draft.steps.clear();
     if (const auto firsts = names_with(command_role::first); firsts.size() > 1)
@@ -155,19 +154,19 @@ void test_template::draw_steps(schedule& draft, random_source& random) const {
     std::vector<std::string> pool = names_with(command_role::parallel);
     std::ranges::move(names_with(command_role::serial), std::back_inserter(pool));
     const auto singletons = names_with(command_role::singleton);
-    if (!singletons.empty() && (pool.empty() || random.chance(1, 3))) {
+    if (!singletons.empty() && (pool.empty() || *gen::seldom())) {
         add_start(one_of(singletons));
         pool.clear();
     }
     std::ranges::move(names_with(command_role::anytime), std::back_inserter(pool));
     // Leaving commands out lets the others repeat, and act on each other's results.
-    random.shuffle(pool);
-    if (!pool.empty() && random.chance(1, 2)) pool.resize(1 + random.below(pool.size()));
-    const std::int64_t gap_ms_max = gaps_ms_max.at(random.below(gaps_ms_max.size()));
-    const std::uint64_t starts_max = random.chance(1, 4) ? 16 : 6;
-    for (std::uint64_t left = pool.empty() ? 0 : 2 + random.below(starts_max - 1); left > 0;
+    gen::shuffle(pool);
+    if (!pool.empty() && *gen::coin()) pool.resize(1 + *gen::below(pool.size()));
+    const std::int64_t gap_ms_max = gen::pick(gaps_ms_max);
+    const std::uint64_t starts_max = *gen::seldom() ? 16 : 6;
+    for (std::uint64_t left = pool.empty() ? 0 : 2 + *gen::below(starts_max - 1); left > 0;
          --left) {
-        if (const duration gap = 1ms * random.between(0, gap_ms_max); gap > 0ms)
+        if (const duration gap = 1ms * *gen::between(0, gap_ms_max); gap > 0ms)
             draft.steps.emplace_back(wait_step{gap});
         add_start(one_of(pool));
     }
@@ -176,7 +175,7 @@ void test_template::draw_steps(schedule& draft, random_source& random) const {
     std::ranges::move(names_with(command_role::eventually), std::back_inserter(lasts));
     if (lasts.empty()) return;
     // An `eventually_` command ends the others, which should have had time to act.
-    draft.steps.emplace_back(wait_step{1ms * random.between(100, 10'000)});
+    draft.steps.emplace_back(wait_step{1ms * *gen::between(100, 10'000)});
     add_start(one_of(lasts));
 }
 

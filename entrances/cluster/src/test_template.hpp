@@ -6,7 +6,6 @@
 #include <vector>
 
 #include <partita/processes/process_actor.hpp>
-#include <partita/runtime/random_source.hpp>
 #include <partita/schedules/schedule.hpp>
 #include <partita/text/result.hpp>
 
@@ -59,8 +58,9 @@ struct test_template {
 
     /// Starts each command once that the rules allow in one trial.
     [[nodiscard]] std::vector<step> usual_steps() const;
-    /// Gives a schedule without faults other steps, and another `first_` command.
-    void draw_steps(schedule&, random_source&) const;
+    /// Gives a schedule without faults other steps, and another `first_` command. Call within
+    /// rc::gen::exec.
+    void draw_steps(schedule&) const;
 };
 
 /// The parameter that selects the suite, if there are several.

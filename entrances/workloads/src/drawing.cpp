@@ -1,3 +1,4 @@
+#include <partita/faults/generators.hpp>
 #include <partita/workloads/drawing.hpp>
 
 #include <algorithm>
@@ -8,7 +9,6 @@
 #include <utility>
 
 #include <rapidcheck/Gen.h>
-#include <rapidcheck/Random.h>
 #include <rapidcheck/gen/Numeric.h>
 #include <rapidcheck/gen/Select.h>
 
@@ -22,10 +22,6 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::size_t usual_calls = 20;
-
-std::uint64_t sample(const rc::Gen<std::uint64_t>& generator, random_source& random) {
-    return generator(rc::Random(random.next()), rc::kNominalSize).value();
-}
 
 /// Both limits are included.
 rc::Gen<std::uint64_t> from_to(std::uint64_t low, std::uint64_t high) {
@@ -215,17 +211,127 @@ std::vector<const operation*> usual_mix(const repertoire& offer) {
 
 /// Leaving an operation out, or letting it dominate, reaches states that an even mix does not, such
 /// as a long queue. The first one always stays, because the others need what it writes.
-std::vector<const operation*> draw_mix(const repertoire& offer, random_source& random) {
-    std::vector<std::uint64_t> factors{sample(weighted({{3, 1}, {1, 4}}), random)};
+std::vector<const operation*> draw_mix(const repertoire& offer) {
+    std::vector<std::uint64_t> factors{*weighted({{3, 1}, {1, 4}})};
     while (factors.size() < offer.workload->operations.size())
-        factors.push_back(sample(weighted({{1, 0}, {2, 1}, {1, 4}}), random));
+        factors.push_back(*weighted({{1, 0}, {2, 1}, {1, 4}}));
     return in_rounds(offer, factors);
 }
 
 /// Keys that are written once keep the evidence of a loss, and shared ones make calls conflict.
-std::uint64_t draw_single_keys_percent(const repertoire& offer, random_source& random) {
+std::uint64_t draw_single_keys_percent(const repertoire& offer) {
     if (offer.workload->shared_keys == 0 || offer.workload->only_grows) return 0;
-    return sample(weighted({{1, 10}, {1, 50}, {1, 90}}), random);
+    return *weighted({{1, 10}, {1, 50}, {1, 90}});
+}
+
+std::vector<step> any_steps(const repertoire& offer, std::uint32_t growth) {
+    const std::vector<const operation*> mix = draw_mix(offer);
+    // Short workloads are cheap; long ones reach checkpoints and compactions.
+    const std::uint64_t calls_max = *weighted({{3, 8}, {4, 24}, {1, 96}});
+    const std::uint64_t calls =
+        growth == 1 ? *from_to(calls_max / 3, calls_max) : usual_calls * growth;
+    // Without gaps the clients overlap; with long ones, the timers of servers expire between calls.
+    const std::uint64_t gap_ms_max = *weighted({{1, 0}, {1, 10}, {2, 200}, {3, 1'000}, {1, 3'000}});
+    // A workload that has grown writes no more bytes than the largest usual one.
+    constexpr std::uint64_t bytes_max = 96'000'000;
+    const std::uint64_t size_max =
+        std::min({offer.size_max, bytes_max / calls,
+                  *weighted({{3, 0}, {2, 500}, {2, 10'000}, {1, 100'000}, {1, 1'000'000}})});
+    // The cost of checking a history grows quickly with its concurrency.
+    const std::uint64_t clients_max =
+        offer.clients *
+        (offer.may_add_clients ? static_cast<std::uint64_t>(std::bit_width(growth)) : 1);
+    const std::uint64_t clients = *from_to(growth == 1 ? 1 : offer.clients, clients_max);
+    const std::uint64_t server_last = std::max<std::size_t>(offer.servers.size(), 1) - 1;
+    // A client that stays with its server sees one side of a partition.
+    const bool keeps_server = *from_to(0, 1) == 1;
+    const std::uint64_t first_server = *from_to(0, server_last);
+
+    random_source random(*gen::seed());
+    step_writer steps(offer, random);
+    steps.vary_targets(draw_single_keys_percent(offer));
+    for (std::uint64_t index = 0; index < calls; ++index) {
+        call request{index == 0 ? mix.front() : mix[*from_to(0, mix.size() - 1)]};
+        request.client = static_cast<std::uint32_t>(*from_to(1, clients));
+        if (request.operation->is_update) request.size = *from_to(0, size_max);
+        const std::uint64_t server = keeps_server
+                                         ? (first_server + request.client) % (server_last + 1)
+                                         : *from_to(0, server_last);
+        const auto gap_ms = static_cast<std::int64_t>(*from_to(0, gap_ms_max));
+        steps.add(std::move(request), server, 1ms * gap_ms);
+    }
+    return steps.take();
+}
+
+/// The index of the one that is left if the burst avoids all others.
+std::optional<std::uint64_t> only_server(const repertoire& offer, const work_burst& burst) {
+    const auto is_left = [&](const std::string& it) {
+        return std::ranges::count(burst.avoided, it) == 0;
+    };
+    if (std::ranges::count_if(offer.servers, is_left) != 1) return std::nullopt;
+    return std::ranges::find_if(offer.servers, is_left) - offer.servers.begin();
+}
+
+std::vector<timed_command> any_bursts(const repertoire& offer, const std::vector<step>& earlier,
+                                      const std::vector<work_burst>& bursts) {
+    // There are few such trials, so most have all functions.
+    const std::vector<const operation*> mix = *gen::seldom() ? draw_mix(offer) : usual_mix(offer);
+    const std::uint64_t servers = std::max<std::size_t>(offer.servers.size(), 1);
+    std::vector<std::uint32_t> clients(clients_of_bursts(offer));
+    std::iota(clients.begin(), clients.end(), 1);
+    // A client that goes from server to server spends most of a fault waiting for the faulty one.
+    const bool keeps_server = clients.size() >= servers && !*gen::seldom();
+    const std::uint64_t size_max =
+        std::min(offer.size_max, *weighted({{4, 0}, {2, 500}, {1, 10'000}}));
+
+    random_source random(*gen::seed());
+    step_writer steps(offer, random);
+    steps.follow(earlier);
+    // Bursts that set the number of keys are meant to conflict.
+    const bool shares_keys = !bursts.empty() && bursts.front().keys_max &&
+                             (bursts.front().keys_max != UINT64_MAX || *gen::coin());
+    steps.vary_targets(shares_keys ? 0 : draw_single_keys_percent(offer));
+    steps.limit_keys(*weighted({{2, 1}, {2, 2}, {1, 4}, {1, UINT64_MAX}}));
+    std::vector<std::tuple<duration, std::uint32_t, const work_burst*>> starts;
+    for (const work_burst& each : bursts) {
+        gen::shuffle(clients);
+        std::vector<std::uint32_t> own = clients;
+        if (each.has_few_clients)
+            std::erase_if(own, [&](std::uint32_t it) {
+                return it > std::max<std::uint64_t>(servers, offer.processes);
+            });
+        for (std::size_t index = 0; index < each.calls; ++index) {
+            starts.emplace_back(each.time + 1ms * *gen::between(0, each.span / 1ms),
+                                own[index % own.size()], &each);
+        }
+    }
+    std::ranges::stable_sort(starts, {}, [](const auto& it) { return std::get<0>(it); });
+    std::vector<timed_command> calls;
+    const std::vector<const operation*> all = usual_mix(offer);
+    const auto read = std::ranges::find(all, false, &operation::is_update);
+    std::map<std::pair<const work_burst*, std::uint64_t>, std::size_t> reads;  // by server
+    for (const auto& [time, client, burst] : starts) {
+        call request{calls.empty() ? mix.front() : gen::pick(mix)};
+        if (burst->only_updates && !request.operation->is_update) request.operation = mix.front();
+        const bool reads_back = burst->reads_back && read != all.end();
+        if (reads_back) request.operation = *read;
+        if (burst->keys_max) steps.limit_keys(*burst->keys_max);
+        request.client = client;
+        if (request.operation->is_update)
+            request.size =
+                *from_to(0, std::min(offer.size_max, burst->size_max.value_or(size_max)));
+        const std::uint64_t server =
+            only_server(offer, *burst)
+                .value_or(keeps_server ? (client - 1) % servers : *gen::below(servers));
+        if (offer.servers.empty() ? !burst->avoided.empty()
+                                  : std::ranges::count(burst->avoided, offer.servers[server]) != 0)
+            continue;
+        // The first read comes twice, because it may meet a broken connection.
+        if (reads_back) steps.read_back(std::max<std::size_t>(reads[{burst, server}]++, 1) - 1);
+        steps.add(std::move(request), server, 0ms);
+        calls.push_back({time, std::get<command>(steps.take().front())});
+    }
+    return calls;
 }
 
 }  // namespace
@@ -258,43 +364,7 @@ std::vector<step> usual_steps(const repertoire& offer) {
 }
 
 std::vector<step> draw_steps(const repertoire& offer, random_source& random, std::uint32_t growth) {
-    const std::vector<const operation*> mix = draw_mix(offer, random);
-    // Short workloads are cheap; long ones reach checkpoints and compactions.
-    const std::uint64_t calls_max = sample(weighted({{3, 8}, {4, 24}, {1, 96}}), random);
-    const std::uint64_t calls =
-        growth == 1 ? sample(from_to(calls_max / 3, calls_max), random) : usual_calls * growth;
-    // Without gaps the clients overlap; with long ones, the timers of servers expire between calls.
-    const std::uint64_t gap_ms_max =
-        sample(weighted({{1, 0}, {1, 10}, {2, 200}, {3, 1'000}, {1, 3'000}}), random);
-    // A workload that has grown writes no more bytes than the largest usual one.
-    constexpr std::uint64_t bytes_max = 96'000'000;
-    const std::uint64_t size_max = std::min(
-        {offer.size_max, bytes_max / calls,
-         sample(weighted({{3, 0}, {2, 500}, {2, 10'000}, {1, 100'000}, {1, 1'000'000}}), random)});
-    // The cost of checking a history grows quickly with its concurrency.
-    const std::uint64_t clients_max =
-        offer.clients *
-        (offer.may_add_clients ? static_cast<std::uint64_t>(std::bit_width(growth)) : 1);
-    const std::uint64_t clients =
-        sample(from_to(growth == 1 ? 1 : offer.clients, clients_max), random);
-    const std::uint64_t server_last = std::max<std::size_t>(offer.servers.size(), 1) - 1;
-    // A client that stays with its server sees one side of a partition.
-    const bool keeps_server = sample(from_to(0, 1), random) == 1;
-    const std::uint64_t first_server = sample(from_to(0, server_last), random);
-
-    step_writer steps(offer, random);
-    steps.vary_targets(draw_single_keys_percent(offer, random));
-    for (std::uint64_t index = 0; index < calls; ++index) {
-        call request{index == 0 ? mix.front() : mix[sample(from_to(0, mix.size() - 1), random)]};
-        request.client = static_cast<std::uint32_t>(sample(from_to(1, clients), random));
-        if (request.operation->is_update) request.size = sample(from_to(0, size_max), random);
-        const std::uint64_t server = keeps_server
-                                         ? (first_server + request.client) % (server_last + 1)
-                                         : sample(from_to(0, server_last), random);
-        const auto gap_ms = static_cast<std::int64_t>(sample(from_to(0, gap_ms_max), random));
-        steps.add(std::move(request), server, 1ms * gap_ms);
-    }
-    return steps.take();
+    return gen::sample(random.next(), [&] { return any_steps(offer, growth); });
 }
 
 std::uint32_t clients_of_bursts(const repertoire& offer) {
@@ -329,59 +399,7 @@ std::vector<call> ageing_calls(const repertoire& offer, std::uint64_t count) {
 std::vector<timed_command> draw_bursts(const repertoire& offer, const std::vector<step>& earlier,
                                        const std::vector<work_burst>& bursts,
                                        random_source& random) {
-    // There are few such trials, so most have all functions.
-    const std::vector<const operation*> mix =
-        random.chance(1, 4) ? draw_mix(offer, random) : usual_mix(offer);
-    const std::uint64_t servers = std::max<std::size_t>(offer.servers.size(), 1);
-    std::vector<std::uint32_t> clients(clients_of_bursts(offer));
-    std::iota(clients.begin(), clients.end(), 1);
-    // A client that goes from server to server spends most of a fault waiting for the faulty one.
-    const bool keeps_server = clients.size() >= servers && random.chance(3, 4);
-    const std::uint64_t size_max =
-        std::min(offer.size_max, sample(weighted({{4, 0}, {2, 500}, {1, 10'000}}), random));
-
-    step_writer steps(offer, random);
-    steps.follow(earlier);
-    steps.vary_targets(draw_single_keys_percent(offer, random));
-    steps.limit_keys(sample(weighted({{2, 1}, {2, 2}, {1, 4}, {1, UINT64_MAX}}), random));
-    std::vector<std::tuple<duration, std::uint32_t, const work_burst*>> starts;
-    for (const work_burst& each : bursts) {
-        random.shuffle(clients);
-        std::vector<std::uint32_t> own = clients;
-        if (each.has_few_clients)
-            std::erase_if(own, [&](std::uint32_t it) {
-                return it > std::max<std::uint64_t>(servers, offer.processes);
-            });
-        for (std::size_t index = 0; index < each.calls; ++index) {
-            starts.emplace_back(each.time + 1ms * random.between(0, each.span / 1ms),
-                                own[index % own.size()], &each);
-        }
-    }
-    std::ranges::stable_sort(starts, {}, [](const auto& it) { return std::get<0>(it); });
-    std::vector<timed_command> calls;
-    const std::vector<const operation*> all = usual_mix(offer);
-    const auto read = std::ranges::find(all, false, &operation::is_update);
-    std::map<std::pair<const work_burst*, std::uint64_t>, std::size_t> reads;  // by server
-    for (const auto& [time, client, burst] : starts) {
-        call request{calls.empty() ? mix.front() : mix[random.below(mix.size())]};
-        if (burst->only_updates && !request.operation->is_update) request.operation = mix.front();
-        const bool reads_back = burst->reads_back && read != all.end();
-        if (reads_back) request.operation = *read;
-        if (burst->keys_max) steps.limit_keys(*burst->keys_max);
-        request.client = client;
-        if (request.operation->is_update)
-            request.size = sample(
-                from_to(0, std::min(offer.size_max, burst->size_max.value_or(size_max))), random);
-        const std::uint64_t server = keeps_server ? (client - 1) % servers : random.below(servers);
-        if (offer.servers.empty() ? !burst->avoided.empty()
-                                  : std::ranges::count(burst->avoided, offer.servers[server]) != 0)
-            continue;
-        // The first read comes twice, because it may meet a broken connection.
-        if (reads_back) steps.read_back(std::max<std::size_t>(reads[{burst, server}]++, 1) - 1);
-        steps.add(std::move(request), server, 0ms);
-        calls.push_back({time, std::get<command>(steps.take().front())});
-    }
-    return calls;
+    return gen::sample(random.next(), [&] { return any_bursts(offer, earlier, bursts); });
 }
 
 std::vector<step> without_overwrites(const workload& row, std::vector<step> steps) {

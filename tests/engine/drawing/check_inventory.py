@@ -151,6 +151,21 @@ class FirstStart(InventoryCase):
         self.assertEqual(replay.returncode, 1, replay.stderr)
         self.assert_finds(file, "unknown version", "--first-start")
 
+    def test_the_option_also_disturbs_the_commands_of_the_setup(self):
+        server = ("import os, socket; listener = socket.create_server(('', 80)); "
+                  "assert not os.path.exists('table') or open('table').read() or {}, 'empty table'; "
+                  "[(os.write(os.open('table', os.O_CREAT | os.O_WRONLY), b'x'), it.send(b'x')) "
+                  "for it, _ in iter(listener.accept, None)]")
+
+        def file(is_correct):
+            return self.cluster("faults: kill", f'node db: python3 -Sc "{server.format(is_correct)}"',
+                                "setup: bash -c 'sleep 1; read -n 1 < /dev/tcp/db/80'",
+                                "client: bash -c 'sleep 1; read -n 1 < /dev/tcp/db/80; true'")
+        self.assertEqual(self.search(file(False), trials=100, code=0)["first_start_failures"], [])
+        self.assert_finds(file(False), "empty table", "--first-start")
+        report = self.search(file(True), "--first-start", trials=100, code=0)
+        self.assertIn("setup-fault", str(report["excuses"]))
+
     def test_later_replies_of_another_server_leave_it_in_the_first_start(self):
         self.store("first-start")
         file = self.cluster("faults: kill", "node db: python3 -S store.py none",

@@ -3,6 +3,7 @@
 
 #include <set>
 
+#include <partita/faults/generators.hpp>
 #include <partita/faults/thread_site.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/trials/stalls.hpp>
@@ -60,11 +61,10 @@ TEST(place_table, merges_surveys_and_lists_the_visits_of_all_threads_first) {
 
 TEST(place_table, draws_every_surveyed_visit_and_no_other) {
     const place_table table = surveyed_table();
-    random_source random(1);
     std::set<std::string> labels;
     for (int draw = 0; draw < draws; ++draw) {
-        const surveyed_place& place = table.draw_place(table.draw_kind(random), random);
-        for (const site_label& each : draw_visits(place, 2, random)) {
+        const auto visits = [&] { return draw_visits(table.draw_place(table.draw_kind()), 2); };
+        for (const site_label& each : gen::sample(draw, visits)) {
             EXPECT_TRUE(was_surveyed(each)) << each.text();
             labels.insert(each.text());
         }
@@ -73,27 +73,27 @@ TEST(place_table, draws_every_surveyed_visit_and_no_other) {
 }
 
 TEST(place_table, a_stall_lasts_from_its_scale_to_eight_times_that) {
-    random_source random(1);
     std::set<duration> lengths;
-    for (int draw = 0; draw < draws; ++draw) lengths.insert(draw_stall_length(2ms, random));
+    for (int draw = 0; draw < draws; ++draw)
+        lengths.insert(gen::sample(draw, [] { return draw_stall_length(2ms); }));
     EXPECT_EQ(*lengths.begin(), 2ms);
     EXPECT_EQ(*lengths.rbegin(), 15ms);
 }
 
 TEST(interleaving, has_only_surveyed_visits_and_sometimes_those_of_two_threads) {
     const place_table table = surveyed_table();
-    random_source random(1);
     std::size_t threads_most = 0;
     for (int draw = 0; draw < draws; ++draw) {
         std::set<std::uint32_t> threads;
-        for (const site_label& each : draw_interleaving(table, trial_purpose::test, random)) {
+        const auto visits = [&] { return draw_interleaving(table, trial_purpose::test); };
+        for (const site_label& each : gen::sample(draw, visits)) {
             EXPECT_TRUE(was_surveyed(each)) << each.text();
             threads.insert(parse_thread_site(each.text()).value().thread);
         }
         threads_most = std::max(threads_most, threads.size());
     }
     EXPECT_EQ(threads_most, 2U);
-    EXPECT_TRUE(draw_interleaving({}, trial_purpose::test, random).empty());
+    EXPECT_TRUE(gen::sample(1, [] { return draw_interleaving({}, trial_purpose::test); }).empty());
 }
 
 violation sold_twice() { return {"exits", "program failed", ""}; }

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <string_view>
 
+#include <partita/faults/generators.hpp>
 #include <partita/faults/kind.hpp>
 #include <partita/text/list.hpp>
 #include <partita/trials/supervision.hpp>
@@ -237,7 +238,8 @@ void call_sweep::learn_turn(const sweep_turn& turn, const shared_trial& trial) {
             continue;
         const pair_key key{turn.call, *index};
         if (pairs_.contains(key)) {
-            if (random_.chance(1, 3)) pairs_.at(key).second = place;
+            // The first fault of the pairs should not always be of one kind.
+            if (mix_bits(turn.fault + *index) % 2 == 0) pairs_.at(key).second = place;
         } else if (pairs_.size() < swept_pairs_max) {
             pairs_.emplace(key, call_pair{place});
             waiting_pairs_.push_back(key);
@@ -295,12 +297,12 @@ std::pair<sweep_turn, schedule> call_sweep::take_single() {
 }
 
 std::pair<sweep_turn, schedule> call_sweep::take_pair() {
-    std::swap(waiting_pairs_[random_.below(waiting_pairs_.size())], waiting_pairs_.back());
+    std::swap(gen::pick(waiting_pairs_), waiting_pairs_.back());
     const pair_key key = waiting_pairs_.back();
     waiting_pairs_.pop_back();
     const call_place& place = pairs_.at(key).second;
     const std::vector<std::size_t> faults = suitable_faults(place);
-    return with_line({key.second, faults.at(random_.below(faults.size())), key.first}, place);
+    return with_line({key.second, gen::pick(faults), key.first}, place);
 }
 
 bool call_sweep::is_lasting(const schedule& lines) {

@@ -36,7 +36,7 @@ struct sweep_turn {
 class call_sweep {
    public:
     /// The arguments must outlive this.
-    call_sweep(const fault_plan& plan, random_source& random) : plan_(plan), random_(random) {}
+    explicit call_sweep(const fault_plan& plan) : plan_(plan) {}
 
     /// For a trial without faults.
     void learn_world(const shared_trial&);
@@ -104,7 +104,6 @@ class call_sweep {
     [[nodiscard]] static std::pair<sweep_turn, schedule> with_line(sweep_turn, const call_place&);
 
     const fault_plan& plan_;
-    random_source& random_;
     std::vector<known_call> calls_;
     std::map<std::string, std::size_t> indices_;     // of the calls, by name
     std::set<std::pair<node_id, node_id>> queried_;  // the links whose queries get a hang

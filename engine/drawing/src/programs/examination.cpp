@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <engine/editing/timed_steps.hpp>
+#include <partita/faults/generators.hpp>
 #include <partita/faults/kind.hpp>
 #include <partita/faults/placement.hpp>
 #include <partita/text/list.hpp>
@@ -74,7 +75,7 @@ struct earlier_faults {
 
 class examination_writer {
    public:
-    examination_writer(const search_setting& search, const schedule& input, random_source& random)
+    examination_writer(const search_setting& search, const schedule& input)
         : app_(search.app),
           plan_(search.plan),
           offer_(app_.cluster_offer ? *app_.cluster_offer : cluster_offer{}),
@@ -82,8 +83,7 @@ class examination_writer {
           servers_(nodes_),
           faults_(app_, plan_, input),
           keeps_faults_(search.options.base || plan_.sizes != fault_plan{}.sizes),
-          result_{input},
-          random_(random) {
+          result_{input} {
         std::erase_if(servers_, [this](node_id it) {
             return std::ranges::count(app_.faulty_clients, it) != 0;
         });
@@ -91,7 +91,7 @@ class examination_writer {
             std::erase_if(servers_, [this](node_id it) { return !plan_.covers(it); });
         may_stop_all_ =
             (plan_.allows_full_stop && spared == 0) || plan_.tolerance >= servers_.size();
-        random_.shuffle(servers_);
+        gen::shuffle(servers_);
         std::stable_partition(servers_.begin(), servers_.end(),
                               [this](node_id it) { return it == faults_.victim; });
         has_changes_ =
@@ -303,7 +303,7 @@ class examination_writer {
     bool may_stop_all_ = false;
     bool has_changes_ = false;  // by an operator
     examined_schedule result_;
-    random_source& random_;
+    random_source random_{*gen::seed()};  // for the functions of the application
 };
 
 /// A later write would repair a replica that differs. A deviation may be aimed at a key's request.
@@ -333,7 +333,8 @@ std::optional<examined_schedule> with_examination(const search_setting& search,
                                    !search.reference.parameters.contains(first_start);
     if (is_reference || is_in_first_start || std::ranges::any_of(input.steps, ends_faults))
         return std::nullopt;
-    return examination_writer(search, input, random).write(order, is_brief);
+    return gen::sample(random.next(),
+                       [&] { return examination_writer(search, input).write(order, is_brief); });
 }
 
 examiner::examiner(const search_setting& search)
@@ -360,11 +361,13 @@ void examiner::consider(drawn_trial& trial) {
         percent = std::min(percent, 1 + work_percent_max * (all_.work / all_.trials) /
                                             (examined_.work / examined_.trials));
     if (!search_.options.is_floor) percent = odds::examined_percent;
-    const bool is_brief =
-        !random_.chance(search_.options.examined_percent.value_or(percent), whole);
+    const auto [is_brief, order] = gen::sample(random_.next(), [&] {
+        const bool is_whole =
+            *gen::below(whole) < search_.options.examined_percent.value_or(percent);
+        return std::pair(!is_whole, *gen::coin() ? examination_order::disks_first
+                                                 : examination_order::memory_first);
+    });
     if (is_brief && (!trial.needs_restart || search_.options.examined_percent == 0)) return;
-    const examination_order order =
-        random_.chance(1, 2) ? examination_order::disks_first : examination_order::memory_first;
     const schedule input =
         trial.keeps_calls ? trial.schedule : with_evidence(search_, trial.schedule);
     if (auto examined = with_examination(search_, input, order, random_, is_brief)) {

@@ -8,6 +8,7 @@
 
 #include <engine/editing/place_table.hpp>
 #include <engine/editing/timed_steps.hpp>
+#include <partita/faults/generators.hpp>
 #include <partita/faults/kind.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/trials/cluster_offer.hpp>
@@ -21,6 +22,10 @@ namespace partita::detail {
 namespace {
 
 using namespace std::chrono_literals;
+
+const auto& pick(const auto& items, random_source& random) {
+    return items[random.below(items.size())];
+}
 
 class floor_shapes final : public shape_table {
    public:
@@ -173,8 +178,9 @@ class floor_shapes final : public shape_table {
     /// Short ones, because a failure that needs a long delay does not count.
     void add_stalls(schedule& trial) {
         for (std::int64_t left = std::int64_t{2} << random_.below(6); left > 0; --left) {
-            const surveyed_place& place = places_.draw_place(places_.draw_kind(random_), random_);
-            const site_label site = draw_visits(place, 1, random_).front();
+            const site_label site = gen::sample(random_.next(), [this] {
+                return draw_visits(places_.draw_place(places_.draw_kind()), 1).front();
+            });
             add_stall(trial, site, 10us * random_.between(1, 100));
         }
     }

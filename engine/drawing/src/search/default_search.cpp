@@ -71,6 +71,13 @@ std::uint64_t seed_of(const explore_options& options) {
     return earlier == 0 ? options.seed : mix_bits(options.seed) ^ earlier;
 }
 
+/// The values of that parameter which a search tries, the first one last.
+std::vector<std::string_view> first_starts_in(const search_space& space) {
+    if (!space.app.prologue || !space.is_free(first_start_parameter)) return {};
+    if (space.options.judges_first_start) return {setup_commands_value, "on"};
+    return {"on"};
+}
+
 bool has_met_site(const deviation& line, const schedule& trial, const trial_report& report) {
     const auto index =
         static_cast<std::size_t>(std::ranges::find(trial.deviations, line.site, &deviation::site) -
@@ -82,14 +89,14 @@ class default_search final : public shape_table {
    public:
     explicit default_search(const search_setting& search)
         : space_(search),
-          seed_(seed_of(search.options)),
+          random_(seed_of(search.options)),
           clients_(space_.times_work() && !space_.commands.empty() ? declared_clients_of(search.app)
                                                                    : SIZE_MAX) {
         if (check_fault_kind(search.app, fault_kind::stall) &&
             stall_generator::applies_to(search.plan))
-            stalls_.emplace(search.app, space_.user_lines.background(), search.plan, seed_);
+            stalls_.emplace(search.app, space_.user_lines.background(), search.plan);
         space_.noise = &points_.noise;
-        if (search.app.has_tests) calls_.emplace(search.plan, call_random_);
+        if (search.app.has_tests) calls_.emplace(search.plan);
         if (const auto& memory = search.options.memory) {
             points_.inventory.recall(*memory, search.options.part);
             for (const std::uint64_t each : memory->signs) pool_.sightings[each] = 1;
@@ -105,16 +112,17 @@ class default_search final : public shape_table {
     std::optional<drawn_trial> next_survey(const shape_counts& drawn,
                                            const shape_counts& surveys) override {
         if (!stalls_ || space_.is_off("stalls")) return std::nullopt;
-        if (has_faults() &&
-            (std::cmp_less(drawn.trials, odds::first_trials) ||
-             drawn.work * aimed_share(1) < odds::work_per_survey_work * surveys.work))
+        if (has_faults() && (std::cmp_less(drawn.trials, odds::first_trials) ||
+                             drawn.work * aimed_share(1) <
+                                 odds::work_per_survey_work * space_.victims.size() * surveys.work))
             return std::nullopt;
         if (has_faults() && surveys.trials != 0 && space_.plan.allows(fault_kind::stall)) {
             const auto draft = rc::gen::exec(
                 [this] { return dense_trial({.count = odds::rounds_min}, part::stalls); });
             return completed({.draft = sample(draft), .surveys_fault = true});
         }
-        const std::optional<schedule> survey = stalls_->next_survey();
+        const std::optional<schedule> survey =
+            sample(rc::gen::exec([this] { return stalls_->next_survey(); }));
         return survey ? std::optional(completed({{space_, *survey}})) : std::nullopt;
     }
 
@@ -141,7 +149,8 @@ class default_search final : public shape_table {
         const std::size_t chosen = recall_ && !recall_->empty() && recall_->is_next_failure()
                                        ? part_names.size() - 1
                                        : sample(gen::weighted_index(weights));
-        drawn_trial trial = completed(draw_part(static_cast<part>(chosen)));
+        drawn_trial trial = completed(
+            sample(rc::gen::exec([this, chosen] { return draw_part(static_cast<part>(chosen)); })));
         trial.shape = chosen;
         return trial;
     }
@@ -178,6 +187,9 @@ class default_search final : public shape_table {
         if (drawn != nullptr && report.verdict == verdict::inconclusive &&
             is_of(part::long_time, trial) && is_at_bound(report.violation.value()))
             worth.discarded_by = excuse::drawn_wait;
+        if (intent->draft.disturbs_setup() && !intent->draft.faults().empty() &&
+            report.verdict == verdict::inconclusive && has_kind(report, violation_kind::setup))
+            worth.discarded_by = excuse::setup_fault;
         if (intent->is_ageing) worlds_.learn_ageing(intent->draft.world, report);
         // The timeouts of the file need not suffice for all that data.
         if (intent->is_ageing &&
@@ -292,7 +304,8 @@ class default_search final : public shape_table {
             case part::long_time:
                 return has_faults() ? aimed_share(odds::long_share) : 0;
             case part::first_start:
-                if (!has_faults() || !(points_.has_points(true) || needs_first_start_)) return 0;
+                if (!has_faults() || !(points_.has_points(true) || !first_starts_.empty()))
+                    return 0;
                 return aimed_share(space_.options.judges_first_start ? odds::sweep_share
                                                                      : odds::first_start_share);
             case part::calls:
@@ -324,18 +337,19 @@ class default_search final : public shape_table {
         draft.world = std::move(written.application);
         draft.odds = *odds_in(space_, sort == part::stalls);
         draft.pace = *gen::magnitude(1ms, draft.odds->scale);
-        draft.keeps_evidence = space_.times_work() && space_.offer.without_overwrites &&
+        draft.keeps_evidence = sort != part::stalls && space_.times_work() &&
+                               space_.offer.without_overwrites &&
                                *gen::one_in(odds::trials_per_lasting_keys);
         draft.clients = clients_ != 0                         ? clients_
                         : !overlap_violation_ && *gen::coin() ? usual_clients
                                                               : 1;
         if (space_.times_work() && space_.offer.draw_calls) {
             const std::int64_t most = draft.odds->rounds_max;
-            if (!is_beginning())
+            if (!is_beginning() && rounds.calm_count == 0)
                 rounds.calm_count = *gen::between(0, std::min(odds::rounds_min, most / 4) - 1);
             rounds.count = std::min(rounds.count, most);
         }
-        rounds.has_changes = space_.offer.draw_changes && *gen::one_in(odds::trials_per_change);
+        rounds.has_changes = space_.offer.draw_changes && *gen::seldom();
         // Under a low tolerance, the first of the two leaves little room for the other.
         const bool is_noise_first = space_.plan.tolerance < space_.nodes.size() && *gen::coin();
         const bool has_noise = (sort == part::dense || sort == part::aged) && !is_beginning() &&
@@ -374,33 +388,45 @@ class default_search final : public shape_table {
         });
     }
 
+    /// Call within rc::gen::exec.
+    [[nodiscard]] schedule stalled_trial() {
+        // A race needs certain calls at one time, and the few surveys may lack them.
+        if (space_.times_work() && space_.plan.allows(fault_kind::stall) && *gen::coin()) {
+            schedule lines = dense_trial({.count = 0, .calm_count = odds::rounds_min}, part::stalls)
+                                 .to_schedule(false);
+            stalls_->add_unaimed_stalls(lines);
+            return lines;
+        }
+        if (const fault_places& places = stalls_->places_in_faults();
+            !places.empty() && (places.has_new_code() || *gen::coin()))
+            return stalls_->draw_in_fault();
+        schedule lines = space_.user_lines.background();
+        stalls_->add_stalls(lines, has_faults());
+        return lines;
+    }
+
+    /// Call within rc::gen::exec.
     [[nodiscard]] trial_intent draw_part(part sort) {
         constexpr int attempts = 8;
-        if (sort == part::first_start && std::exchange(needs_first_start_, false)) {
+        if (sort == part::first_start && !first_starts_.empty()) {
             trial_draft draft(space_, space_.user_lines.background());
-            draft.world.parameters.emplace(first_start_parameter, "on");
+            draft.world.parameters.emplace(first_start_parameter, first_starts_.back());
+            first_starts_.pop_back();
             return {std::move(draft)};
         }
         for (int attempt = 0;
              (sort == part::sweep || sort == part::first_start) && attempt < attempts; ++attempt) {
-            const std::size_t point = sample(points_.due_point(sort == part::first_start));
+            const std::size_t point = *points_.due_point(sort == part::first_start);
             points_.inventory.count_turn(point);
-            if (auto draft = sample(points_.trial_at(point))) return {std::move(*draft)};
+            if (auto draft = *points_.trial_at(point)) return {std::move(*draft)};
         }
         if (sort == part::first_start) return {{space_, space_.user_lines.background()}};
         if (sort == part::pool) {
-            trial_pool::entry& origin = pool_.entries[sample(pool_.due_entry())];
+            trial_pool::entry& origin = pool_.entries[*pool_.due_entry()];
             ++origin.turns;
-            return {sample(mutation_of(space_, points_, origin))};
+            return {*mutation_of(space_, points_, origin)};
         }
-        if (sort == part::stalls) {
-            if (const fault_places& places = stalls_->places_in_faults();
-                !places.empty() && (places.has_new_code() || sample(gen::coin())))
-                return {{space_, stalls_->draw_in_fault()}};
-            schedule lines = space_.user_lines.background();
-            stalls_->add_stalls(lines, has_faults());
-            return {{space_, lines}};
-        }
+        if (sort == part::stalls) return {{space_, stalled_trial()}};
         if (sort == part::calls) {
             auto [turn, lines] = calls_->has_single() ? calls_->take_single() : calls_->take_pair();
             return {.draft = {space_, lines}, .turn = std::move(turn)};
@@ -414,7 +440,7 @@ class default_search final : public shape_table {
             stalls_->vary_world(lines, false);
             return {{space_, lines}};
         }
-        trial_draft draft = sample(dense_trials(sort));
+        trial_draft draft = *dense_trials(sort);
         if (sort != part::aged) worlds_.note(draft.world);
         return {std::move(draft)};
     }
@@ -481,12 +507,22 @@ class default_search final : public shape_table {
         }
     }
 
+    /// Such as a storm of messages, which each trial that built on this one would repeat.
+    [[nodiscard]] bool is_costly(const trial_report& report) const {
+        const std::uint64_t work = report.work - report.tally.setup_work;
+        const shape_counts& dense = costs_.front();
+        return std::cmp_greater(dense.trials, odds::rounds_min) &&
+               work / (odds::rounds_max / odds::rounds_min) >
+                   (dense.work - work) / (dense.trials - 1);
+    }
+
     /// Returns whether the trial has shown something new.
     bool learn_origin(const trial_draft& draft, const drawn_trial& trial,
                       const trial_report& report) {
         if (clients_ == 0 && report.tally.clients > 1) return false;
         const bool has_new_sign =
             pool_.count(report, is_of(part::pool, trial) || is_of(part::recalled, trial));
+        if (is_of(part::dense, trial) && is_costly(report)) return has_new_sign;
         if (all_.work + (has_new_sign ? odds::reading_credit : 0) < next_measurement_ &&
             !is_of(part::first_start, trial) && !is_of(part::recalled, trial))
             return has_new_sign;
@@ -510,9 +546,7 @@ class default_search final : public shape_table {
     }
 
     search_space space_;
-    std::uint64_t seed_;
-    rc::Random random_{seed_};
-    random_source call_random_{seed_};
+    rc::Random random_;
     actor_sites actor_sites_;
     fault_points points_{space_};
     trial_pool pool_;
@@ -530,7 +564,7 @@ class default_search final : public shape_table {
     std::uint64_t first_work_ = 1;
     std::uint32_t growth_max_ = 1;
     std::uint64_t dense_faults_ = 0;
-    bool needs_first_start_ = space_.app.prologue && space_.is_free(first_start_parameter);
+    std::vector<std::string_view> first_starts_ = first_starts_in(space_);  // not yet measured
     std::array<shape_counts, part_names.size()> costs_;
     shape_counts all_;
     std::uint64_t next_measurement_ = 0;

@@ -36,10 +36,13 @@ bool add_fault_at(const search_space& space, trial_draft& draft, const fault_for
                   const moment& place, const known_trial& origin,
                   std::optional<std::size_t> point) {
     // After a long one, other servers would have acknowledged work, which ends the first start.
-    const duration length =
-        place.time < space.work_begin ? 1ms : *fault_length(*draft.odds, form.kind);
+    const duration length = place.time < space.work_begin && !draft.disturbs_setup()
+                                ? 1ms
+                                : *fault_length(*draft.odds, form.kind);
     drafted_fault fault{*space.fault_at(form, place, length, origin.measured.moments), form.kind,
                         place.node};
+    // No step can run in a set-up.
+    if (place.time < 0s && std::holds_alternative<fault_step>(fault.line)) return false;
     fault.point = point;
     return draft.add(std::move(fault));
 }
@@ -49,6 +52,7 @@ std::map<fault_points::class_key, std::vector<const moment*>> fault_points::clas
     // Computing takes no time, so a start is over by then even if no client calls.
     constexpr duration start_time = 1s;
     const duration start_end = space_.app.prologue ? 0s : std::min(space_.work_begin, start_time);
+    const bool is_in_setup = trial.draft.disturbs_setup();
     std::multimap<duration, node_id> restarts;
     duration first_fault = duration::max();
     for (const drafted_fault& each : trial.draft.faults()) {
@@ -65,7 +69,7 @@ std::map<fault_points::class_key, std::vector<const moment*>> fault_points::clas
             recovery_ends[restarts.begin()->second] = restarts.begin()->first + start_time;
         phase now = phase::work;
         if (each.time < start_end) {
-            now = phase::first_start;
+            now = is_in_setup ? phase::setup : phase::first_start;
         } else if (each.time < first_fault) {
             usual_.insert(each.series);
         } else if (is_at_disk(each) && each.time < recovery_ends[each.node]) {
@@ -83,8 +87,8 @@ std::map<fault_points::class_key, std::vector<const moment*>> fault_points::clas
 /// leave work half done, and a long delay.
 void fault_points::add_points(known_class& sites, const known_trial& trial, const moment& place) {
     const site_class& name = trial.measured.classes.at(place.series);
-    constexpr std::array suffixes{", in the first start", "", ", after a restart",
-                                  ", after a fault"};
+    constexpr std::array suffixes{", in the first start", ", in the set-up", "",
+                                  ", after a restart", ", after a fault"};
     if (!has_learned_) main_families_.insert(family_of(name));
     const bool is_main = is_at_disk(place) && main_families_.contains(family_of(name));
     const bool has_interruptions = std::ranges::any_of(space_.forms, &fault_form::interrupts);
@@ -159,7 +163,7 @@ bool fault_points::learn(const shared_origin& trial) {
 
 bool fault_points::has_points(bool in_first_start) const {
     return std::ranges::any_of(points_, [&](const point& it) {
-        return (it.sites->phase == phase::first_start) == in_first_start;
+        return (it.sites->phase < phase::work) == in_first_start;
     });
 }
 
@@ -169,7 +173,7 @@ bool fault_points::has_kind(fault_kind kind) const {
 
 rc::Gen<std::size_t> fault_points::due_point(bool in_first_start) const {
     // Some turns ignore the weights, or the light points of a large system would never get one.
-    return rc::gen::mapcat(gen::one_in(3), [this, in_first_start](bool is_even) {
+    return rc::gen::mapcat(gen::seldom(), [this, in_first_start](bool is_even) {
         constexpr std::uint64_t whole = std::uint64_t{1} << 36;
         std::map<std::string_view, std::uint64_t> form_turns;
         for (std::size_t id = 0; is_even && id < points_.size(); ++id)
@@ -177,7 +181,7 @@ rc::Gen<std::size_t> fault_points::due_point(bool in_first_start) const {
         std::vector<std::uint64_t> weights(points_.size());
         for (std::size_t id = 0; id < points_.size(); ++id) {
             const point& each = points_[id];
-            if ((each.sites->phase == phase::first_start) != in_first_start) continue;
+            if ((each.sites->phase < phase::work) != in_first_start) continue;
             const std::uint64_t turns = inventory.turns_of(id) + (inventory.is_tried(id) ? 2 : 1);
             weights[id] = 1 + (is_even ? whole / turns / turns / (1 + form_turns[each.form->name])
                                        : whole * each.weight / *each.family_size) /
@@ -201,7 +205,7 @@ rc::Gen<std::optional<trial_draft>> fault_points::trial_at(std::size_t id) const
         trial_draft draft = origin.trial->draft;
         if (!draft.odds) draft.odds = *odds_in(space_);
         // Without another fault, a failure is known to need the one in the first start.
-        const bool is_alone = aim.sites->phase == phase::first_start;
+        const bool is_alone = aim.sites->phase < phase::work;
         if (is_alone) {
             (void)draft.take_faults();
             draft.noise.clear();
@@ -214,7 +218,10 @@ rc::Gen<std::optional<trial_draft>> fault_points::trial_at(std::size_t id) const
         // A restart or further work may show the damage, or repair it.
         draft.needs_restart = space_.app.find_command(examine_command) != nullptr && *gen::coin();
         const bool is_last = draft.needs_restart || *gen::coin();
-        if (is_last && *gen::one_in(3)) return draft;
+        const std::size_t steps = draft.work.steps.size();
+        if (aim.form->kind == fault_kind::disk && *gen::coin())
+            repeat_admin(space_, draft, {place.time - 1s, place.time + 1s});
+        if (is_last && (draft.work.steps.size() != steps || *gen::seldom())) return draft;
         add_rounds(space_, draft,
                    {.count = is_last ? 0 : *gen::magnitude(1, odds::later_rounds_max),
                     .begin = place.time,

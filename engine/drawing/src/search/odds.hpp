@@ -44,7 +44,7 @@ inline constexpr std::int64_t saturation_work = 100'000'000;
 /// A boot shows little that is new.
 inline constexpr std::int64_t work_per_boot_work = 8;
 /// Most bugs show in a new system within this work, which is about a minute.
-inline constexpr std::int64_t work_before_ageing = 40'000'000;
+inline constexpr std::int64_t work_before_ageing = 70'000'000;
 /// An ageing finds nothing itself. Each is about this many times as long as the last.
 inline constexpr std::int64_t work_per_ageing_work = 4;
 /// Enough to fill logs and caches. Each later check reads all of them.
@@ -88,20 +88,14 @@ inline constexpr std::int64_t loss_weight = 3;
 inline constexpr std::int64_t end_weight = 8;
 /// Only a partition leaves two sides that both go on.
 inline constexpr std::int64_t partition_weight = 12;
-/// A spare replica hides what another has lost, but many bugs need all of them running.
-inline constexpr std::int64_t trials_per_bare_majority = 2;
 /// A change of majorities within an election is worth trying, but commits nothing.
 inline constexpr std::int64_t rounds_per_brief_swap = 6;
-/// A node that is being changed leaves less room for faults.
-inline constexpr std::int64_t trials_per_change = 4;
 /// A fault that lasts for the whole trial may hide all others.
-inline constexpr std::int64_t trials_per_lasting_fault = 4;
+inline constexpr std::int64_t trials_per_lasting_fault = 3;
 /// Keys that are written once keep the evidence of a loss, but cannot conflict.
 inline constexpr std::int64_t trials_per_lasting_keys = 6;
 /// A whole examination costs as much as a dense trial, which has restarts of its own.
 inline constexpr std::int64_t examined_percent = 8;
-/// Several nodes that fail together make no progress.
-inline constexpr std::int64_t rounds_per_group = 3;
 
 // Faults at sites.
 
@@ -118,17 +112,21 @@ inline constexpr std::int64_t ambush_ordinal_max = 8;
 /// A type that has had this many ambushes gets half as many, so that all get their turn.
 inline constexpr std::int64_t hits_per_halving = 6;
 /// The other faults of messages seldom matter, and each line costs time.
-inline constexpr std::int64_t trials_per_unusual_noise = 6;
+inline constexpr std::int64_t trials_per_unusual_noise = 4;
 /// A trial has only a few sites of most types.
 inline constexpr std::int64_t sites_per_noise_max = 8;
 /// Later sites of one type are mostly heartbeats.
 inline constexpr std::int64_t noise_ordinals_max = 32;
 /// A bug may need the same fault a few times, at different nodes.
 inline constexpr std::int64_t noise_repeats_max = 4;
+/// More stalls in one trial hide each other, and take long to shrink.
+inline constexpr std::int64_t stalls_max = 128;
+/// A trial has time for long or repeated stalls at this many places.
+inline constexpr std::int64_t few_places = 5;
 
 // The sweeps and the pool.
 
-/// One fault does the damage, and a few more expose it.
+/// One fault does the damage, and a few more expose it. Heavy work in them might repair it.
 inline constexpr std::int64_t later_rounds_max = 8;
 /// A site may matter only after some histories, but each that is kept takes memory.
 inline constexpr std::int64_t origins_max = 6;

@@ -10,6 +10,11 @@ namespace partita::detail {
 
 using namespace std::chrono_literals;
 
+// Much work leaves a long log or a snapshot, and little work then leaves that as it is.
+void round_work::begin_round() {
+    is_quiet_ = space_.offer.draw_calls && !*gen::one_in(odds_.rounds_per_busy_round);
+}
+
 void round_work::add_around(duration begin, duration end, node_id victim) {
     const auto time_for = [&](std::size_t index) {
         const auto sort = static_cast<burst_sort>(index);
@@ -18,6 +23,10 @@ void round_work::add_around(duration begin, duration end, node_id victim) {
         const bool is_before = sort == burst_sort::before_begin || sort == burst_sort::before_end;
         return is_before ? edge - distance : edge + distance;
     };
+    if (is_quiet_) {
+        if (odds_.outages.empty()) add_burst(time_for(*gen::weighted_index(odds_.bursts)));
+        return;
+    }
     for (std::size_t sort = 0; sort < odds_.bursts.size(); ++sort) {
         if (odds_.bursts[sort] != 0) add_burst(time_for(sort));
     }
@@ -27,13 +36,35 @@ void round_work::add_around(duration begin, duration end, node_id victim) {
 }
 
 void round_work::add_burst(duration time) {
-    bursts_.emplace_back(odds_.calls).time = std::max(time, first_ + 1us);
+    work_burst& burst = bursts_.emplace_back(odds_.calls);
+    burst.time = std::max(time, first_ + 1us);
+    if (!space_.offer.draw_calls) return;
+    burst.calls = static_cast<std::uint32_t>(is_quiet_ ? 2 : *gen::between(1, burst_calls() + 1));
+    burst.only_updates = burst.only_updates || is_quiet_;
 }
 
 void round_work::add_reads(duration time) {
     if (!space_.offer.can_be_read || time <= first_) return;
     add_burst(time);
     bursts_.back().reads_back = bursts_.back().has_few_clients = true;
+    bursts_.back().calls = static_cast<std::uint32_t>(
+        std::max<std::int64_t>(2 * std::ssize(space_.offer.servers), odds::read_back_calls));
+}
+
+void round_work::strand(duration time, node_id server) {
+    if (std::ranges::count(space_.offer.servers, server) == 0) return;
+    add_burst(time);
+    work_burst& burst = bursts_.back();
+    burst.calls = static_cast<std::uint32_t>(
+        *gen::coin() ? odds::read_back_calls : *gen::between(1, odds::read_back_calls));
+    burst.only_updates = true;
+    burst.has_few_clients = false;
+    for (const node_id each : space_.offer.servers) {
+        if (each != server) burst.avoided.push_back(host_name(space_.app.host_names, each));
+    }
+    if (odds_.rounds_per_admin != 0 && *gen::one_in(odds_.rounds_per_admin))
+        draft_.work.steps.emplace(burst.time + space_.period,
+                                  space_.offer.draw_admin(server, random_));
 }
 
 void round_work::add_admin(duration time, node_id server) {
@@ -53,10 +84,6 @@ std::int64_t round_work::burst_calls() const {
 
 void round_work::add_calls() {
     for (work_burst& each : bursts_) {
-        each.calls = static_cast<std::uint32_t>(
-            each.reads_back ? std::max<std::int64_t>(2 * std::ssize(space_.offer.servers),
-                                                     odds::read_back_calls)
-                            : *gen::between(1, burst_calls() + 1));
         for (const drafted_fault& fault : draft_.faults()) {
             if (fault.is_timed && !fault.is_ambush() &&
                 row_of(fault.kind).impact == node_impact::ends && fault.time <= each.time &&

@@ -14,11 +14,15 @@ class round_work {
     round_work(const search_space& space, trial_draft& draft, duration first)
         : space_(space), draft_(draft), odds_(*draft.odds), first_(first) {}
 
+    /// Draws the load of the following bursts.
+    void begin_round();
     /// For a fault of that node between those times.
     void add_around(duration begin, duration end, node_id victim);
     void add_burst(duration time);
     /// Reads of the latest updates, which a later fault could repair.
     void add_reads(duration time);
+    /// Work that the server accepts but cannot finish, so that it differs from the other servers.
+    void strand(duration time, node_id server);
     /// A command with calls next to it, if the trial has any.
     void add_admin(duration time, node_id server);
     /// Later rounds add nothing before that time.
@@ -37,6 +41,7 @@ class round_work {
     const trial_odds& odds_;
     duration first_;
     std::vector<work_burst> bursts_;
+    bool is_quiet_ = false;  // the current round
     std::string object_;
     random_source random_{*gen::seed()};  // for the functions of the application
 };

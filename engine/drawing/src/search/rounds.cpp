@@ -32,13 +32,14 @@ class round_writer {
         add_calm_rounds(last_.calm_count);
         for (std::int64_t left = std::max(last_.count, std::ssize(changes));
              left > 0 && (!changes.empty() || !has_outlasted_work()); --left) {
+            work_.begin_round();
             if (!changes.empty() &&
                 *gen::one_in(std::max<std::int64_t>(left / std::ssize(changes), 1)) &&
                 add_change(changes.back())) {
                 changes.pop_back();
             } else if (!odds_.outages.empty() && !last_.long_time) {
                 add_swap();
-            } else if (last_.long_time || !odds_.has_ambushes || *gen::one_in(3) || !add_ambush()) {
+            } else if (last_.long_time || !odds_.has_ambushes || *gen::seldom() || !add_ambush()) {
                 add_fault(left == 1);
             }
             is_first_ = false;
@@ -124,9 +125,48 @@ class round_writer {
             has_room_ = draft_.add(fault_of(*form, node, time, 1ms));
     }
 
-    bool lay_ambush(node_id node, time_window window) {
-        const std::optional<drafted_fault> fault = space_.noise->ambush(draft_, node, window);
+    bool lay_ambush(node_id node, time_window window, site_choice sites = site_choice::any) {
+        const std::optional<drafted_fault> fault =
+            space_.noise->ambush(draft_, node, window, sites);
         return fault && draft_.add(*fault);
+    }
+
+    /// The same ambush for that node and for as many others as the plan allows, so that no replica
+    /// is left to repair the damage. Returns the nodes that have got it.
+    std::vector<node_id> lay_ambushes(node_id first, time_window window) {
+        std::vector<node_id> nodes{first};
+        if (odds_.has_groups)
+            std::ranges::remove_copy(space_.victims, std::back_inserter(nodes), first);
+        const std::uint64_t seed = *gen::seed();
+        const site_choice sites = *gen::seldom() ? site_choice::disk : site_choice::any;
+        std::vector<node_id> laid;
+        for (const node_id each : nodes) {
+            if (gen::sample(seed, [&] { return lay_ambush(each, window, sites); }))
+                laid.push_back(each);
+        }
+        return laid;
+    }
+
+    /// For the whole of the current round.
+    bool take_out(node_id node) {
+        const fault_form& form = space_.forms[*gen::weighted_index(odds_.outages)];
+        drafted_fault fault = fault_of(form, node, last_.begin, last_.end - last_.begin);
+        if (form.kind == fault_kind::partition) fault.line = isolation(node, space_.nodes);
+        const auto cut_off = [&] {
+            drafted_fault cut = fault;
+            cut.kind = fault_kind::partition;
+            cut.line = isolation(node, space_.nodes);
+            return !space_.has_sizes(cut.kind) && draft_.add(std::move(cut));
+        };
+        const duration later = last_.begin + space_.period + 2ms;
+        const bool strands = odds_.strands_work && later < last_.end && *gen::coin();
+        if (strands) work_.strand(last_.begin + 1ms, node);
+        if (strands && form.ends_suddenly() && cut_off()) {
+            (void)draft_.add(fault_of(form, node, later, last_.end - later));
+            return true;
+        }
+        // A node that is cut off needs no recovery, so the plan may have room for that.
+        return draft_.add(fault) || cut_off();
     }
 
     /// A round without a spare replica: as one minority returns, another goes. One node is in both
@@ -146,24 +186,22 @@ class round_writer {
             const node_id node = out_.emplace_back(gen::pick(choice));
             std::erase(choice, node);
             std::erase(running, node);
-            const fault_form& form = space_.forms[*gen::weighted_index(odds_.outages)];
-            drafted_fault fault = fault_of(form, node, last_.begin, last_.end - last_.begin);
-            if (form.kind == fault_kind::partition) fault.line = isolation(node, space_.nodes);
-            if (draft_.add(fault)) continue;
-            // A node that is cut off needs no recovery, so the plan may have room for that.
-            fault.kind = fault_kind::partition;
-            fault.line = isolation(node, space_.nodes);
-            has_room_ = !space_.has_sizes(fault.kind) && draft_.add(std::move(fault));
+            has_room_ = take_out(node) && has_room_;
         }
         last_.victim = gen::pick(running);
         const duration late = last_.end - (last_.end - last_.begin) / 4;
         if (odds_.reads_back) work_.add_reads(late - 1ms);
         work_.add_burst(late);
-        add_work();
-        if (*gen::one_in(3)) return;
+        // A trial has few commands, and one before the end of the election is mostly lost.
+        if (space_.offer.draw_calls || *gen::seldom()) add_work();
+        // A system without a disk would never work again.
+        if ((!odds_.has_ambushes && !odds_.has_groups) || *gen::seldom()) return;
+        // The round begins with an election or a catching up, which are mostly messages.
+        const bool is_early = *gen::coin();
         const bool is_laid =
             odds_.has_ambushes &&
-            lay_ambush(last_.victim, {*gen::coin() ? last_.begin : late, last_.end - 2ms});
+            lay_ambush(last_.victim, {is_early ? last_.begin : late, last_.end - 2ms},
+                       is_early && *gen::coin() ? site_choice::messages : site_choice::disk);
         if (is_laid && draft_.faults().back().ending && *gen::coin()) {
             draft_.end_ambush_with_step();
         } else if (!is_laid || draft_.faults().back().kind == fault_kind::disk) {
@@ -182,24 +220,29 @@ class round_writer {
                                  ? last_.victim
                                  : gen::pick(space_.victims);
         const duration span = sort == work && space_.times_work() ? 2 * space_.period : odds_.scale;
-        if (!lay_ambush(node, {begin, begin + span})) return false;
+        const std::vector<node_id> nodes = lay_ambushes(node, {begin, begin + span});
+        if (nodes.empty()) return false;
         const fault_kind kind = draft_.faults().back().kind;
         last_.begin = begin + span / 4;
         last_.end = std::max(last_.end, draft_.faults().back().end());
         last_.victim = node;
         work_.add_burst(last_.begin);
         work_.add_burst(last_.begin);
-        if (sort == work && *gen::coin()) work_.add_admin(last_.begin, node);
+        if (sort == work && *gen::coin()) {
+            for (const node_id each : nodes) work_.add_admin(last_.begin, each);
+        }
         if (kind != fault_kind::disk &&
-            (row_of(kind).impact != node_impact::ends || *gen::one_in(3)))
+            (row_of(kind).impact != node_impact::ends || *gen::seldom()))
             return true;
         // Further work may spread the damage, or repair it. A server must keep what it has shown.
+        if (kind == fault_kind::disk && *gen::coin())
+            repeat_admin(space_, draft_, {begin, last_.end});
         last_.end += rest_time();
         if (*gen::coin()) add_calm_rounds(*gen::between(1, 2));
         work_.add_reads(last_.end);
         last_.begin = last_.end + space_.period;
         last_.end = last_.begin + 1ms;
-        restart_at(last_.begin, node);
+        for (const node_id each : nodes) restart_at(last_.begin, each);
         work_.add_reads(last_.end + space_.period);
         work_.keep_until(last_.end);
         if (space_.offer.can_be_read) last_.end += space_.period;
@@ -209,7 +252,7 @@ class round_writer {
     [[nodiscard]] std::vector<node_id> draw_companions(const fault_form& form, node_id node) const {
         std::vector<node_id> others;
         if (!odds_.has_groups || form.placement == nullptr || !form.placement->hits_several_nodes ||
-            !*gen::one_in(odds::rounds_per_group))
+            !*gen::seldom())
             return others;
         const bool is_all = *gen::coin();
         for (const node_id each : space_.victims) {
@@ -241,6 +284,8 @@ class round_writer {
         }
         last_.begin = fault.time;
         last_.end = fault.time + fault.length.value_or(length);
+        if (odds_.strands_work && row_of(form.kind).impact != node_impact::ends)
+            work_.strand(last_.begin + 1ms, last_.victim);
         if (odds_.reads_back && last_.begin > old_end + space_.period)
             work_.add_reads(last_.begin - space_.period / 2);
         for (const node_id each : others) {
@@ -270,6 +315,22 @@ void add_rounds(const search_space& space, trial_draft& draft, const round_optio
     round_writer(space, draft, options).write();
 }
 
+void repeat_admin(const search_space& space, trial_draft& draft, time_window window) {
+    if (!space.offer.draw_admin || !space.times_work() || space.offer.servers.empty()) return;
+    random_source random(0);
+    const std::string name = space.offer.draw_admin(space.offer.servers.front(), random).name;
+    std::vector<step> again;
+    for (const auto& [time, line] : draft.work.steps) {
+        const auto* const request = std::get_if<command>(&line);
+        if (window.begin <= time && time <= window.end && request != nullptr &&
+            request->name == name)
+            again.push_back(line);
+    }
+    for (step& each : again) draft.work.steps.emplace(window.end + 1ms, std::move(each));
+    if (!again.empty())
+        draft.work.length = std::max(draft.work.length, window.end + draft.odds->scale);
+}
+
 void add_lasting_fault(const search_space& space, trial_draft& draft) {
     std::vector<const fault_form*> forms;
     for (const fault_form& each : space.forms) {
@@ -277,12 +338,16 @@ void add_lasting_fault(const search_space& space, trial_draft& draft) {
             forms.push_back(&each);
     }
     if (forms.empty()) return;
-    const fault_form& form = *gen::pick(forms);
+    // Only a disk that takes time lets other work happen during a write.
+    const fault_form& form = *gen::pick(forms, [&](const fault_form* it) {
+        return it->kind == fault_kind::disk ? forms.size() : 1;
+    });
+    const duration size = *gen::magnitude(1ms, 2 * space.period);
     const bool is_everywhere = !row_of(form.kind).loses_messages && *gen::coin();
     for (const node_id each :
          is_everywhere ? space.victims : std::vector{gen::pick(space.victims)}) {
         const moment place{.time = space.work_begin, .node = each};
-        drafted_fault fault{*space.fault_at(form, place, 2 * space.period), form.kind, each};
+        drafted_fault fault{*space.fault_at(form, place, size), form.kind, each};
         fault.length.reset();
         (void)draft.add(std::move(fault));
     }

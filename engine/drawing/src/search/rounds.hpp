@@ -24,4 +24,8 @@ void add_rounds(const search_space&, trial_draft&, const round_options&);
 /// The same for a fault that makes no node faulty, and lasts as long as all others.
 void add_lasting_fault(const search_space&, trial_draft&);
 
+/// An operator tries again what an error may have spoilt: the `admin` commands of that time are
+/// repeated at its end.
+void repeat_admin(const search_space&, trial_draft&, time_window);
+
 }  // namespace partita::detail

@@ -103,7 +103,10 @@ void search_gaps::name_times(explore_outcome& outcome) const {
         outcome.add_shortfall("a fault that outlasts a timer of " + timer);
     }
     if (points_.has_points(true)) {
-        lines.push_back(std::string(space_.app.prologue ? "faults during `setup` commands; " : "") +
+        const char* const commands = space_.options.judges_first_start
+                                         ? "faults during `setup NAME:` commands; "
+                                         : "faults during `setup` commands; ";
+        lines.push_back(std::string(space_.app.prologue ? commands : "") +
                         "in the first start, all but kills and power losses");
     } else if (space_.app.prologue) {
         lines.emplace_back("faults during the set-up");

@@ -44,18 +44,26 @@ void search_worlds::note(application_reference world) {
     booted_.push_back(std::move(world));
 }
 
+std::uint64_t search_worlds::weight_of(const application_reference& world) const {
+    return 1 + std::ranges::count_if(space_.app.varied_values, [&](const auto& it) {
+               return world.parameters.contains(it.first);
+           });
+}
+
 rc::Gen<application_reference> search_worlds::any(bool is_aged) const {
     return rc::gen::exec([this, is_aged] {
         constexpr std::int64_t seeds = 1'000'000;
         const bool has_late_seed = space_.app.prologue && space_.is_free(late_seed_parameter);
-        application_reference world = is_aged ? aged_.value() : gen::pick(booted_);
+        application_reference world =
+            is_aged ? aged_.value()
+                    : gen::pick(booted_, [this](const auto& it) { return weight_of(it); });
         const std::string seed = std::to_string(*gen::between(1, seeds));
         if (!is_aged && (boots_ <= space_.app.varied_values.size() ||
                          boots_ * setup_work_.value_or(0) * odds::work_per_boot_work <= work_)) {
             world = usual_;
             // The other values are declared because they reach more code.
             for (const auto& [name, values] : space_.app.varied_values) {
-                if (!*gen::one_in(2 * std::ssize(values) + 1))
+                if ((boots_ == 0 && setup_work_ != 0) || !*gen::one_in(2 * std::ssize(values) + 1))
                     world.parameters.emplace(name, gen::pick(values));
             }
             if (!has_late_seed) world.parameters.emplace("seed", seed);

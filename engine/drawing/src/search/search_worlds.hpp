@@ -29,6 +29,7 @@ class search_worlds {
     void report(explore_outcome&) const;
 
    private:
+    [[nodiscard]] std::uint64_t weight_of(const application_reference&) const;
     [[nodiscard]] bool can_age() const;
 
     const search_space& space_;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include <rapidcheck.h>
+
 #include <partita/faults/kind.hpp>
 
 namespace partita::detail {
@@ -59,6 +61,10 @@ site_noise::series* site_noise::series_of(const site_class& name, const moment& 
     site_type& type = types_[family_of(name)];
     if (type.stems.size() == stems_max) return nullptr;
     moment place = occurrence;
+    if (is_at_disk(place)) type.sort = site_choice::disk;
+    if (place.site.parts().names_message() &&
+        (place.peer == node_id{} || std::ranges::count(space_.nodes, place.peer) != 0))
+        type.sort = site_choice::messages;
     if (!name.alias.empty()) place.site = name.label_like(place);
     for (std::size_t index = 0; index < space_.forms.size(); ++index) {
         const fault_form& form = space_.forms[index];
@@ -79,16 +85,18 @@ site_noise::series* site_noise::series_of(const site_class& name, const moment& 
     return &sites;
 }
 
-rc::Gen<std::size_t> site_noise::any_source(const fault_form* form) const {
+rc::Gen<std::size_t> site_noise::any_source(site_choice choice, const fault_form* form) const {
     constexpr std::uint64_t whole = 1 << 20;
     std::vector<std::uint64_t> weights;
     weights.reserve(heavy_.size());
     for (const source& each : heavy_) {
         // A type that no ambush can reach would otherwise get all of them in the end.
         const std::uint64_t hits = std::min<std::uint64_t>(each.hits, 2 * odds::hits_per_halving);
-        weights.push_back(form != nullptr && each.form != form
-                              ? 0
-                              : whole * each.weight / (odds::hits_per_halving + hits));
+        std::uint64_t weight = whole * each.weight / (odds::hits_per_halving + hits);
+        if (choice == site_choice::messages && each.form->ends_suddenly())
+            weight *= odds::loss_weight;
+        if (choice != site_choice::any && choice != each.type->sort) weight = each.weight;
+        weights.push_back(form != nullptr && each.form != form ? 0 : weight);
     }
     return gen::weighted_index(std::move(weights));
 }
@@ -136,16 +144,17 @@ std::optional<drafted_fault> site_noise::fault_in(const series& sites, const fau
 }
 
 std::optional<drafted_fault> site_noise::ambush(const trial_draft& draft, node_id node,
-                                                time_window window) const {
+                                                time_window window, site_choice choice) const {
     if (heavy_.empty() || window.end < window.begin) return std::nullopt;
-    const fault_form* drawn = heavy_[*any_source()].form;
+    const fault_form* drawn = heavy_[*any_source(choice)].form;
     // A torn write is a power loss too, and only trials with large values have much to tear.
     const auto torn =
         std::ranges::find(heavy_, torn_write_name, [](const source& it) { return it.form->name; });
-    if (drawn->kind == fault_kind::crash && torn != heavy_.end() && draft.odds->calls.size_max != 0)
+    if (choice != site_choice::messages && drawn->kind == fault_kind::crash &&
+        torn != heavy_.end() && draft.odds->calls.size_max != 0)
         drawn = torn->form;
     const fault_form& form = *drawn;
-    const rc::Gen<std::size_t> sources = any_source(&form);
+    const rc::Gen<std::size_t> sources = any_source(choice, &form);
     // The node then stays down until the end of the window, so only one line can act.
     const bool stays_down = form.ends_suddenly() && !space_.has_sizes(form.kind);
     const bool is_counted = space_.plan.most_of(form.kind) != fault_plan::unbounded;
@@ -170,8 +179,10 @@ std::optional<drafted_fault> site_noise::ambush(const trial_draft& draft, node_i
             continue;
         if (stays_down) line.arguments.erase(length, line.arguments.end());
         if (!stays_down) longest = std::max(longest, *fault->length);
-        set_ordinal(line, *gen::magnitude(1, std::min(odds::ambush_ordinal_max,
-                                                      1 + sites.sites / sites.rounds)));
+        // The sites of a type come together, so a transition has more than a round has on average.
+        const std::int64_t most = std::min(odds::ambush_ordinal_max,
+                                           1 + (*gen::coin() ? 2 : 1) * sites.sites / sites.rounds);
+        set_ordinal(line, *rc::gen::oneOf(gen::magnitude(1, most), gen::between(1, most)));
         lines.push_back(with_window(std::move(line), window));
         for (deviation& each : fault->details)
             lines.push_back(with_window(std::move(each), window));

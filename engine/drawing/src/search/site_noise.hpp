@@ -12,6 +12,9 @@
 
 namespace partita::detail {
 
+/// One sort may have far more types of site than the other. A choice without sites is like `any`.
+enum class site_choice : std::uint8_t { any, disk, messages };
+
 /// Faults at sites that a trial may or may not reach, with a rate for each type of site.
 class site_noise {
    public:
@@ -28,8 +31,8 @@ class site_noise {
     void add_heavy(trial_draft&, std::span<const moment> earlier = {}) const;
 
     /// One kind of fault at a few types of site, of which the node may reach one within that time.
-    [[nodiscard]] std::optional<drafted_fault> ambush(const trial_draft&, node_id,
-                                                      time_window) const;
+    [[nodiscard]] std::optional<drafted_fault> ambush(const trial_draft&, node_id, time_window,
+                                                      site_choice) const;
 
    private:
     /// The sites that differ only in their ordinal.
@@ -45,6 +48,7 @@ class site_noise {
         [[nodiscard]] std::int64_t count_in(const trial_draft&) const;
     };
     struct site_type {
+        site_choice sort = site_choice::any;
         std::set<std::size_t> forms;
         std::map<std::string, series, std::less<>> stems;
     };
@@ -57,7 +61,8 @@ class site_noise {
     class ordinals;
 
     /// Of `heavy_`. With a form, the others get 0.
-    [[nodiscard]] rc::Gen<std::size_t> any_source(const fault_form* = nullptr) const;
+    [[nodiscard]] rc::Gen<std::size_t> any_source(site_choice = site_choice::any,
+                                                  const fault_form* = nullptr) const;
     [[nodiscard]] series* series_of(const site_class&, const moment&);
     [[nodiscard]] std::optional<drafted_fault> fault_in(const series&, const fault_form&,
                                                         const trial_draft&) const;

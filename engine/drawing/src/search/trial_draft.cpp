@@ -101,6 +101,11 @@ bool trial_draft::awaits_readiness() const {
            space_->plan.tolerance < space_->nodes.size();
 }
 
+bool trial_draft::disturbs_setup() const {
+    const auto entry = world.parameters.find(std::string(first_start_parameter));
+    return entry != world.parameters.end() && entry->second == setup_commands_value;
+}
+
 duration trial_draft::end_of_next(const step& line, duration from) const {
     const auto next = std::find_if(work.steps.upper_bound(from), work.steps.end(),
                                    [&](const auto& it) { return it.second == line; });

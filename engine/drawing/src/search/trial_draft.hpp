@@ -58,6 +58,8 @@ class trial_draft {
     [[nodiscard]] bool is_held(node_id, duration) const;
     /// Whether a node counts as faulty until a step has seen it ready.
     [[nodiscard]] bool awaits_readiness() const;
+    /// Whether its world has sites during `setup:` commands.
+    [[nodiscard]] bool disturbs_setup() const;
     [[nodiscard]] schedule to_schedule(bool has_given_lines = true) const;
 
     application_reference world;

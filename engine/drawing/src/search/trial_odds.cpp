@@ -76,6 +76,9 @@ void draw_load(const search_space& space, trial_odds& own) {
     // Otherwise the application bounds the commands of a whole trial.
     own.round_calls = odds::round_calls_max;
     if (space.offer.draw_calls) own.round_calls = *gen::magnitude(2, odds::round_calls_max);
+    if (space.offer.draw_calls)
+        own.rounds_per_busy_round = *gen::magnitude(1, odds::later_rounds_max);
+    if (own.rounds_per_busy_round > 1) own.round_calls *= 2;
     own.calls.size_max = *gen::coin() ? *gen::magnitude(odds::size_min, odds::size_max) : 0;
     if (space.offer.draw_calls && *gen::one_in(odds::trials_per_flood)) {
         const bool has_bytes = own.calls.size_max != 0;
@@ -84,8 +87,9 @@ void draw_load(const search_space& space, trial_odds& own) {
         if (has_bytes) own.calls.size_max = *gen::magnitude(odds::size_max, odds::flood_bytes_max);
     }
     const auto size = static_cast<std::int64_t>(own.calls.size_max.value());
-    own.rounds_max = 1 + std::min(odds::flood_calls_max / own.round_calls,
-                                  odds::flood_bytes_max / (1 + size * (own.round_calls + 4)));
+    own.rounds_max =
+        1 + std::min(odds::flood_calls_max * own.rounds_per_busy_round / own.round_calls,
+                     odds::flood_bytes_max / (1 + size * (own.round_calls + 4)));
     if (space.offer.draw_admin) own.rounds_per_admin = *gen::between(0, odds::rounds_per_admin_max);
     if (*gen::coin()) own.calls.keys_max = UINT64_MAX;
     own.reads_back = *gen::coin();
@@ -101,8 +105,8 @@ rc::Gen<std::shared_ptr<const trial_odds>> odds_in(const search_space& space, bo
     return rc::gen::exec([&space, is_for_races] {
         trial_odds own;
         own.forms = *some_forms(space, weight_in_rounds);
-        if (space.minority() != 0 && !space.is_off("majority") &&
-            *gen::one_in(odds::trials_per_bare_majority))
+        // A spare replica hides what another has lost, but many bugs need all of them running.
+        if (space.minority() != 0 && !space.is_off("majority") && *gen::coin())
             own.outages = *some_forms(space, weight_as_outage);
         own.gaps = *some_among(gap_sort::count);
         own.lengths = *some_among(length_sort::count);
@@ -110,13 +114,15 @@ rc::Gen<std::shared_ptr<const trial_odds>> odds_in(const search_space& space, bo
         own.doublings = *gen::weighted_index(scale_weights(space));
         const duration least = space.period * (odds::periods_min << own.doublings);
         own.scale = *gen::between(least, 2 * least);
-        own.has_ambushes = !space.is_off("ambushes") && !*gen::one_in(3);
+        own.has_ambushes = !space.is_off("ambushes") && !*gen::seldom();
         own.has_groups = *gen::coin();
+        own.strands_work = space.offer.draw_calls && *gen::coin();
         draw_load(space, own);
         if (is_for_races) {
             own.calls = {.size_max = 0, .keys_max = 2};
             own.round_calls = odds::round_calls_max;
             own.rounds_per_admin = space.offer.draw_admin ? 1 : 0;
+            own.rounds_per_busy_round = 1;
             own.has_ambushes = own.reads_back = false;
         }
         return std::make_shared<const trial_odds>(std::move(own));

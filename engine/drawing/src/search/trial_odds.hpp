@@ -34,7 +34,9 @@ struct trial_odds {
     work_burst calls;                   ///< what all bursts have in common
     bool reads_back = false;            ///< after each round
     bool has_ambushes = false;
+    std::int64_t rounds_per_busy_round = 1;
     bool has_groups = false;
+    bool strands_work = false;  ///< in nodes that have just been cut off or frozen
     bool keeps_object = false;  ///< most commands have one first argument
 };
 

@@ -65,7 +65,7 @@ void move_fault(mutant& it) {
 /// At one of the next events of the node, or at any later class of site.
 void interrupt(mutant& it) {
     const std::vector<moment>& all = it.origin.measured.moments;
-    const bool is_near = *gen::one_in(3);
+    const bool is_near = *gen::seldom();
     std::map<std::uint64_t, std::vector<const moment*>> classes;
     for (auto next = std::ranges::lower_bound(all, it.time, {}, &moment::time); next != all.end();
          ++next) {
@@ -199,7 +199,7 @@ rc::Gen<trial_draft> mutation_of(const search_space& space, const fault_points& 
         const bool is_aimed = !space.times_work() || *gen::coin();
         if (is_aimed) interrupt(it);
         // A cut has also removed the later work, if the search has drawn that.
-        if (space.times_work() || *gen::one_in(4)) redraw_rest(it);
+        if (space.times_work() || *gen::seldom()) redraw_rest(it);
         for (std::int64_t left = odds::mutations_max; left > 1 && *gen::coin(); --left)
             gen::pick(mutations)(it);
         return std::move(it.draft);

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include <engine/editing/place_table.hpp>
+#include <partita/faults/generators.hpp>
 #include <partita/faults/thread_site.hpp>
 #include <partita/text/assert.hpp>
 #include <partita/text/duration.hpp>
@@ -63,21 +64,26 @@ class nearby_stall_search {
     /// Requires: can_draw().
     [[nodiscard]] schedule draw(const nearby_stall_options& options) {
         PARTITA_ASSERT(can_draw());
+        return gen::sample(random_.next(), [&] { return with_other_stalls(options); });
+    }
+
+   private:
+    [[nodiscard]] schedule with_other_stalls(const nearby_stall_options& options) const {
         constexpr std::uint64_t seeds = 1'000'000;
         schedule draft = base_;
-        if (!options.keeps_world_seed && random_.chance(1, 2))
-            draft.application.parameters["seed"] = std::to_string(1 + random_.below(seeds));
+        if (!options.keeps_world_seed && *gen::coin())
+            draft.application.parameters["seed"] = std::to_string(1 + *gen::below(seeds));
         std::vector<const stored_stall*> order;
         for (const stored_stall& each : stalls_) {
             if (each.table != nullptr) order.push_back(&each);
         }
-        random_.shuffle(order);
+        gen::shuffle(order);
         // After a shrink, the longest stall is usually the cause, and the others only set it up.
-        if (order.size() > options.places_max && random_.chance(2, 3))
+        if (order.size() > options.places_max && !*gen::seldom())
             std::ranges::stable_sort(order, std::greater{}, &stored_stall::length);
         order.resize(std::min(order.size(), options.places_max));
         for (const stored_stall* const each : order) {
-            if (each->same != nullptr && order.size() > 1 && random_.chance(1, 2)) {
+            if (each->same != nullptr && order.size() > 1 && *gen::coin()) {
                 add_stall(draft, each->line.site, each->length);
             } else {
                 add_replacement(*each, draft);
@@ -86,7 +92,6 @@ class nearby_stall_search {
         return canonical(std::move(draft));
     }
 
-   private:
     [[nodiscard]] stored_stall locate(const deviation& line) const {
         const thread_site site = thread_site_of(line.site.parts()).value();
         stored_stall stall{
@@ -105,19 +110,19 @@ class nearby_stall_search {
         return stall;
     }
 
-    void add_replacement(const stored_stall& stall, schedule& draft) {
+    static void add_replacement(const stored_stall& stall, schedule& draft) {
         constexpr std::uint64_t visit_doublings = 6;
         const surveyed_place* place = stall.same;
-        if (place == nullptr || random_.chance(1, 2)) {
-            place = !stall.nearby.empty() && random_.chance(3, 4)
-                        ? stall.nearby[random_.below(stall.nearby.size())]
-                        : &stall.table->draw_place(stall.table->draw_kind(random_), random_);
+        if (place == nullptr || *gen::coin()) {
+            place = !stall.nearby.empty() && !*gen::seldom()
+                        ? gen::pick(stall.nearby)
+                        : &stall.table->draw_place(stall.table->draw_kind());
         }
-        const std::uint64_t count = std::uint64_t{1} << random_.below(visit_doublings);
-        const bool keeps_length = random_.chance(1, 2);
-        const duration scale = draw_stall_scale(random_);
-        for (const site_label& each : draw_visits(*place, count, random_))
-            add_stall(draft, each, keeps_length ? stall.length : draw_stall_length(scale, random_));
+        const std::uint64_t count = std::uint64_t{1} << *gen::below(visit_doublings);
+        const bool keeps_length = *gen::coin();
+        const duration scale = draw_stall_scale();
+        for (const site_label& each : draw_visits(*place, count))
+            add_stall(draft, each, keeps_length ? stall.length : draw_stall_length(scale));
     }
 
     schedule base_;

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include <partita/faults/generators.hpp>
 #include <partita/text/list.hpp>
 #include <partita/workloads/drawing.hpp>
 #include <partita/workloads/final_reads.hpp>
@@ -39,10 +40,12 @@ class change_drawer {
     }
 
     [[nodiscard]] std::vector<command> operator()(random_source& random) const {
-        std::vector<command> versions = draw_versions(random);
-        std::vector<command> members = draw_members(random);
-        if (versions.empty() || members.empty()) return versions.empty() ? members : versions;
-        return random.chance(1, 2) ? versions : members;
+        return gen::sample(random.next(), [this] {
+            std::vector<command> versions = draw_versions();
+            std::vector<command> members = draw_members();
+            if (versions.empty() || members.empty()) return versions.empty() ? members : versions;
+            return *gen::coin() ? versions : members;
+        });
     }
 
     /// Whether the result can have any.
@@ -59,30 +62,29 @@ class change_drawer {
     };
 
     /// One node after another. It may stop halfway, or go back from there.
-    [[nodiscard]] std::vector<command> draw_versions(random_source& random) const {
+    [[nodiscard]] std::vector<command> draw_versions() const {
         constexpr std::size_t nodes_max = 8;
         word_list names;
         for (const server& each : servers_) {
             if (!each.plan.upgrade.empty() && !each.plan.joins_late) names.push_back(each.name);
         }
         if (names.empty()) return {};
-        random.shuffle(names);
-        const std::size_t count =
-            random.chance(1, 3) ? names.size() : 1 + random.below(names.size());
+        gen::shuffle(names);
+        const std::size_t count = *gen::seldom() ? names.size() : 1 + *gen::below(names.size());
         names.resize(std::min(count, nodes_max));
         std::vector<command> steps;
         for (const std::string& each : names)
             steps.push_back(background_step(word_for(node_change::upgrade), {each}));
-        if (!may_downgrade_ || random.chance(1, 2)) return steps;
-        random.shuffle(names);
-        names.resize(1 + random.below(names.size()));
+        if (!may_downgrade_ || *gen::coin()) return steps;
+        gen::shuffle(names);
+        names.resize(1 + *gen::below(names.size()));
         for (const std::string& each : names)
             steps.push_back(background_step(word_for(node_change::downgrade), {each}));
         return steps;
     }
 
     /// The cluster never has fewer than two nodes, nor two fewer than at first.
-    [[nodiscard]] std::vector<command> draw_members(random_source& random) const {
+    [[nodiscard]] std::vector<command> draw_members() const {
         constexpr std::int64_t changes_max = 3;
         std::set<std::string> members;
         for (const server& each : servers_) {
@@ -93,7 +95,7 @@ class change_drawer {
         std::vector<command> steps;
         // Nothing shows when a new node has its data, so no other may lose its own after that.
         bool may_lack_data = false;
-        for (std::int64_t left = random.between(1, changes_max); left > 0; --left) {
+        for (std::int64_t left = *gen::between(1, changes_max); left > 0; --left) {
             std::vector<std::pair<node_change, const server*>> choices;
             for (const server& each : servers_) {
                 if (!members.contains(each.name)) {
@@ -106,7 +108,7 @@ class change_drawer {
                     choices.emplace_back(node_change::replace, &each);
             }
             if (choices.empty()) break;
-            const auto [kind, target] = choices[random.below(choices.size())];
+            const auto [kind, target] = gen::pick(choices);
             steps.push_back(background_step(word_for(kind), {target->name}));
             if (kind == node_change::leave) {
                 members.erase(target->name);
@@ -136,8 +138,8 @@ void offer_operations(cluster_offer& offer, const cluster_layout& cluster) {
     if (offer.has_cold_start) offer.operations.emplace_back(cold_start_name);
     if (const auto& commands = cluster.operations->admin; !commands.empty()) {
         offer.draw_admin = [commands, servers](node_id server, random_source& random) {
-            const auto& [name, line] = *std::next(
-                commands.begin(), static_cast<std::ptrdiff_t>(random.below(commands.size())));
+            const auto& [name, line] =
+                *gen::sample(random.next(), [&] { return &gen::pick(commands); });
             const auto host = std::ranges::find(servers, server, &network_host::node);
             word_list words{name};
             if (selects_server(line) && host != servers.begin() && host != servers.end())

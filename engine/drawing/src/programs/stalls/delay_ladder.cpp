@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <partita/faults/generators.hpp>
+
 namespace partita {
 namespace detail {
 namespace {
@@ -24,9 +26,9 @@ void delay_ladder::learn(const schedule& input, const trial_report& report) {
 
 // Long stalls reach every order that short ones do, and also outlast sleeps and disks. But a trial
 // that misses a timeout shows nothing else. So most trials take the highest step without a failure.
-duration delay_ladder::draw(random_source& random) {
+duration delay_ladder::draw() {
     const std::size_t top = ladder_step_after(trials_ + drawn_ahead_++);
-    if (random.chance(1, 4)) return steps.at(random.below(top + 1));
+    if (*gen::seldom()) return steps.at(*gen::below(top + 1));
     const auto passing = static_cast<std::size_t>(std::ranges::count(has_failed_, false));
     // A failure on the lowest step is no timeout.
     return steps.at(passing == 0 ? top : std::min(top, passing - 1));

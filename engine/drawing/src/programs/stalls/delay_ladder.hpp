@@ -4,7 +4,6 @@
 #include <chrono>
 #include <cstdint>
 
-#include <partita/runtime/random_source.hpp>
 #include <partita/trials/delays.hpp>
 
 namespace partita::detail {
@@ -24,7 +23,7 @@ class delay_ladder {
     /// Call for every trial of the search.
     void learn(const schedule&, const trial_report&);
     /// Returns the bound for the next trial with stalls.
-    [[nodiscard]] duration draw(random_source&);
+    [[nodiscard]] duration draw();
 
    private:
     std::uint64_t trials_ = 0;

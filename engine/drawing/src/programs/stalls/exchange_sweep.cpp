@@ -6,6 +6,7 @@
 #include <vector>
 
 #include <engine/editing/place_table.hpp>
+#include <partita/faults/generators.hpp>
 #include <partita/runtime/thread_site_port.hpp>
 #include <partita/text/assert.hpp>
 
@@ -66,7 +67,7 @@ void exchange_sweep::add(const place_visits& visits) {
                             swept_place{visits, 0, *cost});
 }
 
-site_label exchange_sweep::take_turn(random_source& random) {
+site_label exchange_sweep::take_turn() {
     PARTITA_ASSERT(!empty());
     // A place whose visits have all had a turn gets others, with other lengths, but more seldom.
     const auto cost_of = [](const swept_place& it) {
@@ -79,7 +80,7 @@ site_label exchange_sweep::take_turn(random_source& random) {
         if (cheapest.empty() || cost_of(each) == cost_of(*cheapest.front()))
             cheapest.push_back(&each);
     }
-    swept_place& place = *cheapest[random.below(cheapest.size())];
+    swept_place& place = *gen::pick(cheapest);
     const place_visits& visits = place.visits;
     return label_of(visits, visits.first + place.turns++ % (visits.last - visits.first + 1));
 }

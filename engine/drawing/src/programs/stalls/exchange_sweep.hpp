@@ -5,7 +5,6 @@
 #include <optional>
 #include <tuple>
 
-#include <partita/runtime/random_source.hpp>
 #include <partita/schedules/trial.hpp>
 
 namespace partita::detail {
@@ -19,7 +18,7 @@ class exchange_sweep {
 
     [[nodiscard]] bool empty() const { return places_.empty(); }
     /// Requires: it is not empty.
-    [[nodiscard]] site_label take_turn(random_source&);
+    [[nodiscard]] site_label take_turn();
 
    private:
     struct swept_place {

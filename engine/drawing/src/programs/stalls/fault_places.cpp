@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-#include "allowed.hpp"
+#include <partita/faults/generators.hpp>
 
 namespace partita::detail {
 namespace {
@@ -62,18 +62,13 @@ std::uint64_t fault_places::weight_of(const survey& faults) {
 
 bool fault_places::has_new_code() const { return std::ranges::any_of(surveys_, &survey::is_new); }
 
-fault_places::choice fault_places::take_turn(random_source& random) {
-    std::vector<survey*> all;
-    for (survey& each : surveys_) all.push_back(&each);
-    survey& chosen = *pick_weighted(all, random, [](const survey* it) { return weight_of(*it); });
+fault_places::choice fault_places::take_turn() {
+    survey& chosen = gen::pick(surveys_, weight_of);
     ++chosen.turns;
-    const std::array<std::pair<const node_tables*, std::uint64_t>, 3> sorts{
-        {{&chosen.only_after_fault, 6}, {&chosen.repeated, 3}, {&chosen.all, 1}}};
-    const node_tables& tables = *pick_weighted(sorts, random, [](const auto& it) {
-                                     return it.first->empty() ? 0 : it.second;
-                                 }).first;
-    const auto index = static_cast<std::ptrdiff_t>(random.below(tables.size()));
-    return {chosen.schedule, std::next(tables.begin(), index)->second};
+    const std::array sorts{&chosen.only_after_fault, &chosen.repeated, &chosen.all};
+    const node_tables& tables =
+        *gen::pick(sorts, [](const node_tables* it) { return it->empty() ? 0U : 1U; });
+    return {chosen.schedule, gen::pick(tables).second};
 }
 
 }  // namespace partita::detail

@@ -30,7 +30,7 @@ class fault_places {
         const place_table& places;  ///< of one node; not empty
     };
     /// Valid until the next add(). Requires: not empty().
-    [[nodiscard]] choice take_turn(random_source&);
+    [[nodiscard]] choice take_turn();
 
    private:
     struct survey {

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 
+#include <partita/faults/generators.hpp>
+
+#include "search/odds.hpp"
+
 namespace partita::detail {
 namespace {
-
-constexpr std::uint64_t interleaved_max = 128;
 
 using thread_visits_list = std::vector<const place_visits*>;
 
@@ -14,19 +16,19 @@ std::uint64_t count_of(const place_visits& visits) { return visits.last - visits
 /// Which places an interleaving has.
 class place_filter {
    public:
-    place_filter(const place_table& table, trial_purpose purpose, random_source& random)
+    place_filter(const place_table& table, trial_purpose purpose)
         : is_own_only_(table.has_own_code()) {
         if (purpose == trial_purpose::survey) return;
-        takes_only_calls_ = random.chance(1, 3);
-        takes_calls_ = random.chance(1, 8);
-        takes_accesses_ = random.chance(1, 4);
-        is_own_only_ = is_own_only_ && random.chance(2, 3);
+        takes_only_calls_ = *gen::seldom();
+        takes_calls_ = *gen::seldom() && *gen::seldom();
+        takes_accesses_ = *gen::seldom();
+        is_own_only_ = is_own_only_ && !*gen::seldom();
     }
 
-    [[nodiscard]] bool takes(const place_visits& place, random_source& random) const {
+    [[nodiscard]] bool takes(const place_visits& place) const {
         const auto kind = static_cast<place_kind>(place.kind);
         // A window opens if one thread waits at a call while the others pass different ones.
-        if (takes_only_calls_) return kind == place_kind::call && random.chance(1, 6);
+        if (takes_only_calls_) return kind == place_kind::call && *gen::one_in(odds::few_places);
         if (kind == place_kind::call) return takes_calls_;
         return (place.is_own_code || !is_own_only_) &&
                (kind != place_kind::access || takes_accesses_);
@@ -41,13 +43,12 @@ class place_filter {
 
 /// Returns the places of each thread. Goroutines move between threads, so sometimes all threads
 /// count as one.
-std::vector<thread_visits_list> draw_places(const place_table& table, trial_purpose purpose,
-                                            random_source& random) {
-    const place_filter filter(table, purpose, random);
-    const bool is_by_thread = random.chance(1, 2);
+std::vector<thread_visits_list> draw_places(const place_table& table, trial_purpose purpose) {
+    const place_filter filter(table, purpose);
+    const bool is_by_thread = *gen::coin();
     std::map<std::uint32_t, thread_visits_list> by_thread;
     for (const auto& [name, place] : table.places()) {
-        if (!filter.takes(place.front(), random)) continue;
+        if (!filter.takes(place.front())) continue;
         for (const place_visits& each : place) {
             if ((each.thread != 0) == is_by_thread) by_thread[each.thread].push_back(&each);
         }
@@ -60,22 +61,22 @@ std::vector<thread_visits_list> draw_places(const place_table& table, trial_purp
 
 /// Adds all visits if they fit into `share`, and otherwise a sample in which each place counts
 /// the same.
-void add_visits(const thread_visits_list& places, std::uint64_t share, random_source& random,
+void add_visits(const thread_visits_list& places, std::uint64_t share,
                 std::vector<site_label>& labels) {
     std::uint64_t total = 0;
     for (const place_visits* each : places) total += count_of(*each);
     if (total > share) {
         for (std::uint64_t index = 0; index < share; ++index) {
-            const place_visits& each = *places[random.below(places.size())];
-            labels.push_back(label_of(each, each.first + draw_offset(count_of(each), random)));
+            const place_visits& each = *gen::pick(places);
+            labels.push_back(label_of(each, each.first + draw_offset(count_of(each))));
         }
         return;
     }
     // A thread that skips some stalls overtakes the others.
-    const bool skips = random.chance(1, 2);
+    const bool skips = *gen::coin();
     for (const place_visits* each : places) {
         for (std::uint64_t ordinal = each->first; ordinal <= each->last; ++ordinal) {
-            if (!skips || random.chance(1, 2)) labels.push_back(label_of(*each, ordinal));
+            if (!skips || *gen::coin()) labels.push_back(label_of(*each, ordinal));
         }
     }
 }
@@ -83,16 +84,15 @@ void add_visits(const thread_visits_list& places, std::uint64_t share, random_so
 }  // namespace
 
 // Threads that race were often started together, and after those of the runtime.
-std::vector<site_label> draw_interleaving(const place_table& table, trial_purpose purpose,
-                                          random_source& random) {
-    const std::vector<thread_visits_list> threads = draw_places(table, purpose, random);
+std::vector<site_label> draw_interleaving(const place_table& table, trial_purpose purpose) {
+    const std::vector<thread_visits_list> threads = draw_places(table, purpose);
     if (threads.empty()) return {};
-    const std::uint64_t count = std::min<std::uint64_t>(2 + random.below(3), threads.size());
+    const std::uint64_t count = std::min<std::uint64_t>(2 + *gen::below(3), threads.size());
     const std::uint64_t first_max = threads.size() - count;
-    const std::uint64_t first = first_max - draw_offset(first_max + 1, random);
+    const std::uint64_t first = first_max - draw_offset(first_max + 1);
     std::vector<site_label> labels;
     for (std::uint64_t index = first; index < first + count; ++index)
-        add_visits(threads[index], interleaved_max / count, random, labels);
+        add_visits(threads[index], odds::stalls_max / count, labels);
     return labels;
 }
 

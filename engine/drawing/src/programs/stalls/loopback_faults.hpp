@@ -11,6 +11,6 @@ namespace partita::detail {
 [[nodiscard]] bool has_loopback_places(const place_table&);
 
 /// Adds faults of one of these kinds at a few requests. Requires: there are kinds and places.
-void add_loopback_faults(const place_table&, const fault_plan&, random_source&, schedule&);
+void add_loopback_faults(const place_table&, const fault_plan&, schedule&);
 
 }  // namespace partita::detail

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <partita/faults/fault_row.hpp>
+#include <partita/faults/generators.hpp>
 #include <partita/faults/kind.hpp>
 #include <partita/faults/thread_site.hpp>
 #include <partita/text/assert.hpp>
@@ -10,6 +11,7 @@
 #include <partita/trials/test_parameters.hpp>
 
 #include "loopback_faults.hpp"
+#include "search/odds.hpp"
 #include "start_dates.hpp"
 
 namespace partita::detail {
@@ -26,11 +28,8 @@ bool has_several_processors(const schedule& input) {
 }  // namespace
 
 stall_generator::stall_generator(const application& application, const schedule& base,
-                                 const fault_plan& plan, std::uint64_t seed)
-    : base_(base),
-      plan_(plan),
-      has_loopback_kinds_(!loopback_kinds_of(plan).empty()),
-      random_(mix_bits(seed ^ name_hash("stalls"))) {
+                                 const fault_plan& plan)
+    : base_(base), plan_(plan), has_loopback_kinds_(!loopback_kinds_of(plan).empty()) {
     const settings config = settings_of(application, base.application).value();
     const auto is_automatic = [&](std::string_view name) {
         return config.has(name) && config.is(name, automatic_value);
@@ -91,10 +90,6 @@ void stall_generator::learn(const schedule& input, const trial_report& report) {
             continue;
         tables[each.node].add(each);
         if (has_body_) sweep_.add(each);
-        // A thread that comes by once is starting or ending, which other trials cover.
-        if (each.thread == 0 || each.first == each.last) continue;
-        const fault_point point{"stall", each.node, label_of(each, 1).text()};
-        if (exchanges_.add(point) == exchange_visits_.size()) exchange_visits_.push_back(each);
     }
     for (std::size_t index = 0; index < input.deviations.size(); ++index) {
         const deviation& each = input.deviations[index];
@@ -107,11 +102,11 @@ void stall_generator::learn(const schedule& input, const trial_report& report) {
 /// Servers are the usual subject of a test.
 const stall_generator::node_tables::value_type& stall_generator::draw_node(
     const node_tables& tables) {
-    constexpr std::size_t server_weight = 4;
-    std::vector<const node_tables::value_type*> choice;
-    for (const auto& each : tables)
-        choice.insert(choice.end(), servers_.contains(each.first) ? server_weight : 1, &each);
-    return *choice[random_.below(choice.size())];
+    const bool is_any = *gen::seldom() || std::ranges::none_of(servers_, [&](const auto& it) {
+        return tables.contains(it);
+    });
+    return gen::pick(
+        tables, [&](const auto& it) { return is_any || servers_.contains(it.first) ? 1U : 0U; });
 }
 
 /// A program may draw its whole workload at its start.
@@ -122,15 +117,16 @@ void stall_generator::vary_world(schedule& draft, bool keeps_world) {
     if (keeps_world && fault_count(draft) != 0) return;
     if (varies_processors_) {
         parameters.erase(std::string(processors_parameter));
-        if (!tables_.back().empty() && random_.chance(3, 4))
+        if (!tables_.back().empty() && !*gen::seldom())
             parameters.emplace(processors_parameter, several_processors);
     }
-    if (random_.chance(keeps_world ? 15 : 4, 16)) return;
-    const std::string seed = std::to_string(1 + random_.below(seeds));
+    if (keeps_world || *gen::seldom()) return;
+    const std::string seed = std::to_string(1 + *gen::below(seeds));
     // Another seed repeats all that precedes the body, such as the imports of an interpreter.
     constexpr std::uint64_t cheap_start_work = 20'000;
     // A test without threads has little else to vary.
-    const std::uint64_t work_per_start_work = is_of_test_ && !has_wakeups_ ? 1 : 8;
+    const std::uint64_t work_per_start_work =
+        is_of_test_ && !has_wakeups_ ? 1 : odds::work_per_boot_work;
     if (start_work_ > cheap_start_work && work_in_seed_ < work_per_start_work * start_work_) {
         if (!parameters.contains("seed"))
             parameters.try_emplace(std::string(late_seed_parameter), seed);
@@ -144,45 +140,33 @@ void stall_generator::vary_world(schedule& draft, bool keeps_world) {
     const std::chrono::sys_seconds first =
         today == parameters.end() ? usual_start_date : parse_date(today->second).value();
     parameters.try_emplace(std::string(date_parameter),
-                           date_text(draw_start_date(first, usual_time_, random_)));
+                           date_text(draw_start_date(first, usual_time_)));
 }
 
 duration stall_generator::draw_length(duration scale) {
     const auto& sizes = plan_.sizes[static_cast<std::size_t>(fault_kind::stall)];
-    if (!sizes.empty()) return sizes[random_.below(sizes.size())];
-    const duration length = draw_stall_length(scale, random_);
+    if (!sizes.empty()) return gen::pick(sizes);
+    const duration length = draw_stall_length(scale);
     PARTITA_ASSERT(length >= drawn_stall_min && length <= drawn_stall_max);
     return length;
 }
 
-/// Many stalls hide each other, so most trials have few places. Among thousands, a trial takes
-/// more, because most of them do not matter.
-void stall_generator::add_at_places(const place_table& table, schedule& draft) {
-    using namespace std::chrono_literals;
-    constexpr std::array<std::uint64_t, 8> few_places{1, 1, 1, 2, 2, 2, 3, 5};
-    constexpr std::array<std::uint64_t, 8> visit_counts{1, 1, 1, 1, 2, 4, 16, 32};
-    constexpr std::uint64_t places_per_extra = 256;
-    constexpr std::uint64_t places_max = 24;
-    constexpr std::uint64_t stalls_max = 96;
-    constexpr duration total_max = 10s;
-    const bool mixes_kinds = random_.chance(1, 3);
-    place_kind kind = table.draw_kind(random_);
-    const duration scale = draw_stall_scale(random_);
-    const std::uint64_t places =
-        std::min(few_places.at(random_.below(few_places.size())) +
-                     random_.below(1 + table.count(kind) / places_per_extra),
-                 places_max);
+/// Stalls can hide each other, but most places do not matter. So their number varies widely.
+void stall_generator::add_at_places(const place_table& table, std::int64_t places_min,
+                                    schedule& draft) {
+    const bool mixes_kinds = *gen::coin();
+    place_kind kind = table.draw_kind();
+    const duration scale = draw_stall_scale();
+    const std::int64_t places = *gen::magnitude(places_min, odds::stalls_max / 2);
     duration total{0};
-    for (std::uint64_t index = 0; index < places; ++index) {
-        const std::uint64_t count =
-            std::min(visit_counts.at(random_.below(visit_counts.size())), stalls_max / places);
-        for (const site_label& each :
-             draw_visits(table.draw_place(kind, random_), count, random_)) {
+    for (std::int64_t left = places; left > 0; --left) {
+        const std::int64_t count = *gen::coin() ? 1 : *gen::magnitude(1, odds::stalls_max / places);
+        for (const site_label& each : draw_visits(table.draw_place(kind), count)) {
             const duration length = draw_length(scale);
-            if (total < total_max) add_stall(draft, each, length);
+            if (total < drawn_delay_max) add_stall(draft, each, length);
             total += length;
         }
-        if (mixes_kinds) kind = table.draw_kind(random_);
+        if (mixes_kinds) kind = table.draw_kind();
     }
 }
 
@@ -190,14 +174,11 @@ void stall_generator::add_at_places(const place_table& table, schedule& draft) {
 /// places, and many visits of each.
 void stall_generator::add_at_accesses(const place_table& table, schedule& draft) {
     using namespace std::chrono_literals;
-    constexpr std::uint64_t stalls_max = 128;
-    const std::uint64_t places = 3 + random_.below(6);
-    const duration scale = random_.chance(3, 4) ? 2ms : 10ms;
-    for (std::uint64_t index = 0; index < places; ++index) {
-        const place_visits& visits = table.draw_any_place(place_kind::access, random_).front();
-        const std::uint64_t share = stalls_max / places;
-        const std::uint64_t first =
-            visits.first + (visits.has_more ? draw_offset(share, random_) : 0);
+    constexpr std::uint64_t share = odds::stalls_max / odds::few_places;
+    const duration scale = *gen::seldom() ? 10ms : 2ms;
+    for (std::int64_t left = odds::few_places; left > 0; --left) {
+        const place_visits& visits = table.draw_any_place(place_kind::access).front();
+        const std::uint64_t first = visits.first + (visits.has_more ? draw_offset(share) : 0);
         const std::uint64_t last =
             visits.has_more ? first + share - 1 : std::min(visits.last, first + share - 1);
         for (std::uint64_t ordinal = first; ordinal <= last; ++ordinal)
@@ -205,24 +186,23 @@ void stall_generator::add_at_accesses(const place_table& table, schedule& draft)
     }
 }
 
-/// Some races need a stall that outlasts a whole piece of background work, such as a flush. Few
-/// such stalls fit into a trial, so chance would miss most places. But nearly every window contains
-/// or ends at a place where threads exchange data, and these are few enough to take in turn.
-void stall_generator::add_in_turn(const std::string& node, schedule& draft) {
+/// Some races need a stall that outlasts a whole piece of background work, such as a flush, and few
+/// such stalls fit into a trial. But nearly every window contains or ends at one of the few places
+/// where threads exchange data.
+void stall_generator::add_long_stalls(const place_table& table, schedule& draft) {
     using namespace std::chrono_literals;
-    constexpr std::array<duration, 3> lengths{150ms, 40ms, 600ms};  // by turn
-    constexpr int stalls = 4;
-    for (int index = 0; index < stalls; ++index) {
-        const auto point = exchanges_.take_turn(random_, [&](fault_inventory::point_id it) {
-            return exchanges_.turns_of(it) < lengths.size() && exchange_visits_[it].node == node;
-        });
-        if (!point) return;
-        const place_visits& visits = exchange_visits_[*point];
+    std::vector<const place_visits*> exchanges;
+    for (const auto& [name, place] : table.places()) {
+        // A thread that comes by once is starting or ending, which other trials cover.
+        for (const place_visits& each : place) {
+            if (each.thread != 0 && each.first != each.last) exchanges.push_back(&each);
+        }
+    }
+    for (std::int64_t left = odds::few_places; left > 0 && !exchanges.empty(); --left) {
+        const place_visits& visits = *gen::pick(exchanges);
         // Other stalls leave a thread less time, so its later visits may not happen.
-        const std::uint64_t offset =
-            exchanges_.occurrence_of(*point, (visits.last - visits.first) / 2 + 1);
-        add_stall(draft, label_of(visits, visits.first + offset),
-                  lengths.at(exchanges_.turns_of(*point) - 1));
+        const std::uint64_t offset = *gen::below((visits.last - visits.first) / 2 + 1);
+        add_stall(draft, label_of(visits, visits.first + offset), draw_length(70ms));
     }
 }
 
@@ -231,24 +211,24 @@ void stall_generator::add_interleaving(const place_table& table, trial_purpose p
     using namespace std::chrono_literals;
     // CPython passes its lock to another thread after 5 ms.
     constexpr std::array<duration, 4> scales{200us, 2ms, 6ms, 6ms};
-    const duration scale = scales.at(random_.below(scales.size()));
-    const std::vector<site_label> sites = draw_interleaving(table, purpose, random_);
+    const duration scale = gen::pick(scales);
+    const std::vector<site_label> sites = draw_interleaving(table, purpose);
     for (const site_label& each : sites) add_stall(draft, each, draw_length(scale));
 }
 
 /// One stall has all the delay of its trial, so it outlasts all that such a delay can.
 void stall_generator::add_at_exchange(schedule& draft) {
-    add_stall(draft, sweep_.take_turn(random_), ladder_ ? drawn_stall_max : draw_length({}));
+    add_stall(draft, sweep_.take_turn(), ladder_ ? drawn_stall_max : draw_length({}));
 }
 
 /// Otherwise a process often ends before its other threads have run. A survey has this place only
 /// if one of them could run. Computing takes no time, so they need only the time of their stalls.
 void stall_generator::add_at_exit(const place_table& table, schedule& draft) {
     const auto exit = table.places().find("exit_group");
-    if (exit == table.places().end() || !random_.chance(1, 3)) return;
+    if (exit == table.places().end() || !*gen::seldom()) return;
     const duration length = ladder_ ? std::min(delay_of(draft) + drawn_stall_min, drawn_stall_max)
                                     : draw_length(std::chrono::seconds(1));
-    add_stall(draft, draw_visits(exit->second, 1, random_).front(), length);
+    add_stall(draft, draw_visits(exit->second, 1).front(), length);
 }
 
 /// Shortens the deviations from `first` on, which are stalls. One factor keeps their proportions,
@@ -258,7 +238,7 @@ void stall_generator::bound_delay(schedule& draft, std::size_t first) {
     const auto begin = draft.deviations.begin() + static_cast<std::ptrdiff_t>(first);
     schedule added;
     added.deviations.assign(begin, draft.deviations.end());
-    added = with_delay_within(std::move(added), ladder_ ? ladder_->draw(random_) : drawn_delay_max);
+    added = with_delay_within(std::move(added), ladder_ ? ladder_->draw() : drawn_delay_max);
     std::ranges::move(added.deviations, begin);
 }
 
@@ -273,42 +253,45 @@ void stall_generator::add_stalls(schedule& draft, trial_purpose purpose) {
     const auto& [node, table] = draw_node(tables_.at(is_parallel ? 1 : 0));
     const std::size_t others = draft.deviations.size();
     if (!is_survey && has_loopback_kinds_ && has_loopback_places(table) &&
-        (!plan_.allows(fault_kind::stall) || random_.chance(15, 100))) {
-        add_loopback_faults(table, plan_, random_, draft);
+        (!plan_.allows(fault_kind::stall) || *gen::one_in(odds::trials_per_unusual_noise))) {
+        add_loopback_faults(table, plan_, draft);
         if (plan_.sizes.at(static_cast<std::size_t>(fault_kind::loopback_delay)).empty())
             bound_delay(draft, others);
         draft = canonical(std::move(draft));
         return;
     }
-    if (!is_survey && !sweep_.empty() && random_.chance(40, 100)) {
+    if (!is_survey && !sweep_.empty() && *gen::seldom()) {
         add_at_exchange(draft);
         bound_delay(draft, others);
         draft = canonical(std::move(draft));
         return;
     }
-    // An interleaving finds its bugs early, and accesses need many trials.
-    constexpr std::uint64_t many_accesses = 1'000;
-    constexpr std::uint64_t early_trials = 512;
-    const bool is_large = table.count(place_kind::access) > many_accesses;
-    const bool draws_lengths = plan_.sizes.at(static_cast<std::size_t>(fault_kind::stall)).empty();
-    if (is_large && !is_survey && draws_lengths && trials_ >= 200 && random_.chance(35, 100))
-        add_in_turn(node, draft);
-    if (draft.deviations.size() != others) {
-        // The long stalls leave no time for others.
-    } else if (is_large && !is_survey && random_.chance(trials_ < early_trials ? 1 : 3, 8)) {
-        add_at_accesses(table, draft);
-    } else if (is_survey || random_.chance(1, 2)) {
-        add_interleaving(table, purpose, draft);
-    }
-    if (draft.deviations.size() == others) add_at_places(table, draft);
+    add_in_table(table, purpose, draft);
     add_at_exit(table, draft);
     bound_stalls(draft, others);
+}
+
+void stall_generator::add_in_table(const place_table& table, trial_purpose purpose,
+                                   schedule& draft) {
+    constexpr std::uint64_t many_accesses = 1'000;
+    const std::size_t others = draft.deviations.size();
+    const bool is_survey = purpose == trial_purpose::survey;
+    if (!is_survey && table.count(place_kind::access) > many_accesses && *gen::coin()) {
+        if (*gen::coin()) {
+            add_long_stalls(table, draft);
+        } else {
+            add_at_accesses(table, draft);
+        }
+    } else if (is_survey || *gen::coin()) {
+        add_interleaving(table, purpose, draft);
+    }
+    if (draft.deviations.size() == others) add_at_places(table, 1, draft);
 }
 
 void stall_generator::bound_stalls(schedule& draft, std::size_t others) {
     const std::size_t allowed = plan_.most_of(fault_kind::stall);
     while (draft.deviations.size() - others > allowed) {
-        const auto index = others + random_.below(draft.deviations.size() - others);
+        const auto index = others + *gen::below(draft.deviations.size() - others);
         draft.deviations.erase(draft.deviations.begin() + static_cast<std::ptrdiff_t>(index));
     }
     bound_delay(draft, others);
@@ -325,29 +308,19 @@ void stall_generator::learn_in_fault(const schedule& faults, const trial_report&
     if (report.verdict == verdict::holds) in_faults_.add(faults, places, tables_.front());
 }
 
-/// A recovery races with what comes from outside, such as the next request or vote. That may take a
-/// second or more to arrive.
-void stall_generator::add_long_stalls(const place_table& table, schedule& draft) {
-    using namespace std::chrono_literals;
-    constexpr std::int64_t stalls_max = 4;
-    for (auto left = random_.between(2, stalls_max); left > 0; --left) {
-        const surveyed_place& place = table.draw_place(table.draw_kind(random_), random_);
-        add_stall(draft, draw_visits(place, 1, random_).front(), draw_length(250ms));
-    }
-}
-
 schedule stall_generator::draw_in_fault() {
-    const auto [faults, table] = in_faults_.take_turn(random_);
+    const auto [faults, table] = in_faults_.take_turn();
     schedule draft = faults;
     const std::size_t others = draft.deviations.size();
-    if (random_.chance(50, 100)) {
-        add_long_stalls(table, draft);
-    } else if (random_.chance(1, 3)) {
-        add_interleaving(table, trial_purpose::test, draft);
-    }
-    if (draft.deviations.size() == others) add_at_places(table, draft);
+    add_at_places(table, 1, draft);
     bound_stalls(draft, others);
     return draft;
+}
+
+void stall_generator::add_unaimed_stalls(schedule& draft) {
+    const std::size_t others = draft.deviations.size();
+    add_at_places(draw_node(tables_.front()).second, 2 * odds::few_places, draft);
+    bound_stalls(draft, others);
 }
 
 stall_coverages stall_generator::coverage() const {

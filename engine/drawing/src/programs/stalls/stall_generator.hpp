@@ -5,6 +5,7 @@
 #include <set>
 
 #include <engine/editing/place_table.hpp>
+#include <partita/faults/generators.hpp>
 #include <partita/faults/plan.hpp>
 #include <partita/trials/stalls.hpp>
 
@@ -12,18 +13,16 @@
 #include "exchange_sweep.hpp"
 #include "fault_places.hpp"
 #include "interleaving.hpp"
-#include "inventory.hpp"
 
 namespace partita::detail {
 
 /// Adds stalls, and the faults of the loopback interface, to the schedules of a random search. It
 /// draws them from the places that *surveys* have reached: a few trials that ask for
-/// wanted::survey. The output depends only on the seed and the sequence of calls.
+/// wanted::survey. Call all that draws within rc::gen::exec.
 class stall_generator {
    public:
     /// `base` is the undisturbed schedule, and must outlive this. Requires: applies_to() the plan.
-    stall_generator(const application&, const schedule& base, const fault_plan&,
-                    std::uint64_t seed);
+    stall_generator(const application&, const schedule& base, const fault_plan&);
 
     [[nodiscard]] static bool applies_to(const fault_plan&);
 
@@ -35,11 +34,13 @@ class stall_generator {
     [[nodiscard]] const fault_places& places_in_faults() const { return in_faults_; }
     /// Returns the schedule of one of those surveys, with stalls. Requires: it has had places.
     [[nodiscard]] schedule draw_in_fault();
+    /// For a schedule that no survey has seen. Its visits are unknown, so it gets many stalls.
+    void add_unaimed_stalls(schedule&);
 
     /// Whether a survey has seen a place for one of the plan's kinds.
     [[nodiscard]] bool has_places() const { return !tables_.front().empty(); }
     [[nodiscard]] bool has_loopback() const;
-    /// `keeps_world`: it seldom varies the world's seed. Requires: has_places().
+    /// `keeps_world`: it does not vary the world's seed. Requires: has_places().
     void add_stalls(schedule&, bool keeps_world);
 
     /// Whether the program is the test of a suite, whose date a search varies too.
@@ -57,11 +58,11 @@ class stall_generator {
     /// Keeps the stalls that follow `others` other deviations within the plan and the bound of
     /// their delay.
     void bound_stalls(schedule&, std::size_t others);
-    void add_at_places(const place_table&, schedule&);
+    void add_at_places(const place_table&, std::int64_t places_min, schedule&);
     void add_interleaving(const place_table&, trial_purpose, schedule&);
     void add_long_stalls(const place_table&, schedule&);
     void add_at_accesses(const place_table&, schedule&);
-    void add_in_turn(const std::string& node, schedule&);
+    void add_in_table(const place_table&, trial_purpose, schedule&);
     void add_at_exchange(schedule&);
     void add_at_exit(const place_table&, schedule&);
     void bound_delay(schedule&, std::size_t first);
@@ -86,10 +87,6 @@ class stall_generator {
     std::uint64_t surveys_ = 0;
     fault_places in_faults_;
     std::set<std::pair<std::string, std::string>> used_;  // nodes and places
-    // The calls, locks and atomic instructions of each thread, for add_in_turn().
-    fault_inventory exchanges_;
-    std::vector<place_visits> exchange_visits_;  // by point
-    random_source random_;
 };
 
 }  // namespace partita::detail

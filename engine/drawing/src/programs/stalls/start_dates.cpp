@@ -4,6 +4,8 @@
 #include <array>
 #include <cstdint>
 
+#include <partita/faults/generators.hpp>
+
 namespace partita::detail {
 namespace {
 
@@ -15,7 +17,7 @@ std::chrono::sys_days leap_day_after(std::chrono::sys_seconds date) {
 }
 
 /// The first moment of the next second, minute, hour, day, month or year.
-exact_date draw_boundary_after(exact_date date, random_source& random) {
+exact_date draw_boundary_after(exact_date date) {
     using namespace std::chrono;
     const year_month_day day{floor<days>(date)};
     // Most code that cuts a date short cuts it to seconds.
@@ -27,26 +29,24 @@ exact_date draw_boundary_after(exact_date date, random_source& random) {
                                                ceil<days>(date),
                                                sys_days((day.year() / day.month() + months(1)) / 1),
                                                sys_days((day.year() + years(1)) / January / 1)};
-    return boundaries.at(random.below(boundaries.size()));
+    return gen::pick(boundaries);
 }
 
-std::chrono::microseconds draw_below(std::chrono::microseconds limit, random_source& random) {
+std::chrono::microseconds draw_below(std::chrono::microseconds limit) {
     const auto count = static_cast<std::uint64_t>(std::max<std::int64_t>(limit.count(), 1));
-    return std::chrono::microseconds(random.below(count));
+    return std::chrono::microseconds(*gen::below(count));
 }
 
 }  // namespace
 
-exact_date draw_start_date(std::chrono::sys_seconds today, std::chrono::nanoseconds length,
-                           random_source& random) {
+exact_date draw_start_date(std::chrono::sys_seconds today, std::chrono::nanoseconds length) {
     using namespace std::chrono;
     constexpr std::uint64_t draws_per_leap_day = 32;
-    if (random.chance(1, draws_per_leap_day))
-        return leap_day_after(today) + draw_below(days(1), random);
-    const exact_date date = today + draw_below(years(1), random);
-    if (random.chance(1, 2)) return date;
-    const exact_date boundary = draw_boundary_after(date, random);
-    return boundary - draw_below(floor<microseconds>(length), random);
+    if (*gen::one_in(draws_per_leap_day)) return leap_day_after(today) + draw_below(days(1));
+    const exact_date date = today + draw_below(years(1));
+    if (*gen::coin()) return date;
+    const exact_date boundary = draw_boundary_after(date);
+    return boundary - draw_below(floor<microseconds>(length));
 }
 
 }  // namespace partita::detail

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <partita/runtime/random_source.hpp>
 #include <partita/text/date.hpp>
 #include <partita/text/duration.hpp>
 
@@ -10,6 +9,6 @@ namespace partita::detail {
 /// else on the next 29 February. In half of all draws, a second, a minute, an hour, a day, a month
 /// or the year ends during the test. An earlier date could precede the test's certificates.
 [[nodiscard]] exact_date draw_start_date(std::chrono::sys_seconds today,
-                                         std::chrono::nanoseconds length, random_source&);
+                                         std::chrono::nanoseconds length);
 
 }  // namespace partita::detail
