@@ -373,7 +373,8 @@ class random_search {
     }
 
     [[nodiscard]] bool grant(excuse id, const schedule& input, const trial_report& report) {
-        return outcome_.excuses.grant(id, with_named_events(input, report));
+        return std::ranges::count(report.excuses, id, &granted_excuse::id) != 0 ||
+               outcome_.excuses.grant(id, with_named_events(input, report));
     }
 
     /// Whether the trial has no part in the verdict.

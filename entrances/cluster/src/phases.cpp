@@ -8,6 +8,7 @@
 #include <partita/applications/processes.hpp>
 #include <partita/partita.hpp>
 #include <partita/processes/assertions.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/trials/account.hpp>
 #include <partita/trials/host_names.hpp>
@@ -205,8 +206,10 @@ void run_setup_commands(live_trial& trial, const cluster_layout& cluster,
         // A command need not survive a fault, but the servers must.
         exposed.clear();
         if (trial.control()->deviations_met() != 0 &&
-            recover_servers(trial, cluster, *recovery_bound(parameters.value("recovers"))))
+            recover_servers(trial, cluster, *recovery_bound(parameters.value("recovers")))) {
             trial.take("wait 1s");  // as in await_connections()
+            (void)resources_of(trial, cluster).excuses.grant(excuse::setup_fault);
+        }
         throw;
     }
     end_first_start(trial, cluster, parameters);

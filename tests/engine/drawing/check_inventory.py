@@ -153,12 +153,14 @@ class FirstStart(InventoryCase):
 
     def test_the_option_also_disturbs_the_commands_of_the_setup(self):
         server = ("import os, socket; listener = socket.create_server(('', 80)); "
-                  "assert not os.path.exists('table') or open('table').read() or {}, 'empty table'; "
+                  "assert not os.path.exists('table') or open('table').read() or {}, "
+                  "'empty table'; "
                   "[(os.write(os.open('table', os.O_CREAT | os.O_WRONLY), b'x'), it.send(b'x')) "
                   "for it, _ in iter(listener.accept, None)]")
 
         def file(is_correct):
-            return self.cluster("faults: kill", f'node db: python3 -Sc "{server.format(is_correct)}"',
+            return self.cluster("faults: kill",
+                                f'node db: python3 -Sc "{server.format(is_correct)}"',
                                 "setup: bash -c 'sleep 1; read -n 1 < /dev/tcp/db/80'",
                                 "client: bash -c 'sleep 1; read -n 1 < /dev/tcp/db/80; true'")
         self.assertEqual(self.search(file(False), trials=100, code=0)["first_start_failures"], [])

@@ -71,7 +71,7 @@ std::uint64_t seed_of(const explore_options& options) {
     return earlier == 0 ? options.seed : mix_bits(options.seed) ^ earlier;
 }
 
-/// The values of that parameter which a search tries, the first one last.
+/// The values of first_start_parameter that a search tries, the first one last.
 std::vector<std::string_view> first_starts_in(const search_space& space) {
     if (!space.app.prologue || !space.is_free(first_start_parameter)) return {};
     if (space.options.judges_first_start) return {setup_commands_value, "on"};
@@ -187,8 +187,8 @@ class default_search final : public shape_table {
         if (drawn != nullptr && report.verdict == verdict::inconclusive &&
             is_of(part::long_time, trial) && is_at_bound(report.violation.value()))
             worth.discarded_by = excuse::drawn_wait;
-        if (intent->draft.disturbs_setup() && !intent->draft.faults().empty() &&
-            report.verdict == verdict::inconclusive && has_kind(report, violation_kind::setup))
+        if (report.verdict == verdict::inconclusive &&
+            std::ranges::count(report.excuses, excuse::setup_fault, &granted_excuse::id) != 0)
             worth.discarded_by = excuse::setup_fault;
         if (intent->is_ageing) worlds_.learn_ageing(intent->draft.world, report);
         // The timeouts of the file need not suffice for all that data.

@@ -423,7 +423,9 @@ class recovery {
             if (note_in<program_exit>(log, event) && std::ranges::count(servers, event.node) != 0)
                 exited_.push_back(event.node);
             if (note_in<server_ready>(log, event)) std::erase(probing, event.node);
-            if (const auto job = note_in<job_failure>(log, event))
+            // A failed `setup:` command says nothing about the servers.
+            if (const auto job = note_in<job_failure>(log, event);
+                job && std::ranges::count(cluster_.nodes_with(host_role::setup), event.node) == 0)
                 failure.emplace(event.node, job->description);
         };
         // After the fault `stop`, a program may still be shutting down.
