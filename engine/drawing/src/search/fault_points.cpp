@@ -30,6 +30,24 @@ std::uint64_t weight_after(std::int64_t faults) {
     return 1 + whole / ((faults + 2) * (faults + 2));
 }
 
+/// A timer may run other code on the usual files, such as a checkpoint.
+class disk_rests {
+   public:
+    /// Whether the place is among the first disk operations after a long time without any. Call it
+    /// for each moment, in order.
+    bool precede(const moment& place) {
+        constexpr duration rest_min = 25s;
+        if (!is_at_disk(place)) return false;
+        auto& [last, woken_until] =
+            nodes_.try_emplace(place.node, 0s, duration::min()).first->second;
+        if (place.time - std::exchange(last, place.time) >= rest_min) woken_until = place.time + 1s;
+        return place.time < woken_until;
+    }
+
+   private:
+    std::map<node_id, std::pair<duration, duration>> nodes_;
+};
+
 }  // namespace
 
 bool add_fault_at(const search_space& space, trial_draft& draft, const fault_form& form,
@@ -61,6 +79,7 @@ std::map<fault_points::class_key, std::vector<const moment*>> fault_points::clas
         for (const node_id node : each.faulty) restarts.emplace(each.end(), node);
     }
     std::map<node_id, duration> recovery_ends;
+    disk_rests rests;
     std::map<class_key, std::vector<const moment*>> classes;
     for (const moment& each : trial.measured.moments) {
         if (!space_.allows_fault_at(each)) continue;
@@ -77,6 +96,7 @@ std::map<fault_points::class_key, std::vector<const moment*>> fault_points::clas
         } else if (each.kind != moment_kind::event && !usual_.contains(each.series)) {
             now = phase::after_fault;
         }
+        if (rests.precede(each) && now == phase::work) now = phase::after_rest;
         if (each.kind == moment_kind::reply) recovery_ends.erase(each.node);
         if (now == phase::work || !each.site.empty()) classes[{each.series, now}].push_back(&each);
     }
@@ -88,7 +108,7 @@ std::map<fault_points::class_key, std::vector<const moment*>> fault_points::clas
 void fault_points::add_points(known_class& sites, const known_trial& trial, const moment& place) {
     const site_class& name = trial.measured.classes.at(place.series);
     constexpr std::array suffixes{", in the first start", ", in the set-up", "",
-                                  ", after a restart", ", after a fault"};
+                                  ", after a restart",    ", after a fault", ", after a rest"};
     if (!has_learned_) main_families_.insert(family_of(name));
     const bool is_main = is_at_disk(place) && main_families_.contains(family_of(name));
     const bool has_interruptions = std::ranges::any_of(space_.forms, &fault_form::interrupts);

@@ -39,7 +39,14 @@ class fault_points {
    private:
     static constexpr std::size_t classes_max = 2'048;  // names may contain keys or random words
     /// The same write can be harmless in normal work and fatal in a recovery.
-    enum class phase : std::uint8_t { first_start, setup, work, after_restart, after_fault };
+    enum class phase : std::uint8_t {
+        first_start,
+        setup,
+        work,
+        after_restart,
+        after_fault,
+        after_rest
+    };
     struct occurrences {
         shared_origin trial;
         std::vector<const moment*> places;  ///< by time; not empty
