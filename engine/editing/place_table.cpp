@@ -42,9 +42,11 @@ bool place_table::has_own_code() const {
 
 place_kind place_table::draw_kind() const {
     PARTITA_ASSERT(!places_.empty());
-    std::vector<std::uint64_t> weights;
-    weights.reserve(lists_.size());
-    for (const auto& each : lists_) weights.push_back(std::bit_width(each.size()));
+    // Locks and atomic instructions are mostly those of a runtime.
+    std::vector<std::uint64_t> weights{3, 2, 2, 3};
+    for (std::size_t kind = 0; kind < place_kinds; ++kind) {
+        if (lists_[kind].empty()) weights[kind] = 0;
+    }
     return static_cast<place_kind>(*gen::weighted_index(std::move(weights)));
 }
 

@@ -61,6 +61,9 @@ class nearby_stall_search {
                                    [](const stored_stall& it) { return it.table != nullptr; });
     }
 
+    /// After a change of the code, a stored place may belong to another bug.
+    void prefer_stored_places(bool is_preferred) { prefers_stored_ = is_preferred; }
+
     /// Requires: can_draw().
     [[nodiscard]] schedule draw(const nearby_stall_options& options) {
         PARTITA_ASSERT(can_draw());
@@ -110,10 +113,10 @@ class nearby_stall_search {
         return stall;
     }
 
-    static void add_replacement(const stored_stall& stall, schedule& draft) {
+    void add_replacement(const stored_stall& stall, schedule& draft) const {
         constexpr std::uint64_t visit_doublings = 6;
         const surveyed_place* place = stall.same;
-        if (place == nullptr || *gen::coin()) {
+        if (place == nullptr || !prefers_stored_ || *gen::coin()) {
             place = !stall.nearby.empty() && !*gen::seldom()
                         ? gen::pick(stall.nearby)
                         : &stall.table->draw_place(stall.table->draw_kind());
@@ -129,6 +132,7 @@ class nearby_stall_search {
     std::map<std::string, place_table> tables_;
     std::vector<stored_stall> stalls_;
     random_source random_;
+    bool prefers_stored_ = true;
 };
 
 }  // namespace
@@ -140,6 +144,7 @@ nearby_stalls search_stalls_within(work_budget& budget, const schedule& input,
     nearby_stall_search search(input, expected, trials, options.seed);
     nearby_stalls found{.failing = {}, .has_places = search.has_places()};
     while (search.can_draw() && !found.failing && !budget.is_spent()) {
+        search.prefer_stored_places(found.undecided * trials_at_once <= found.trials);
         std::vector<schedule> batch(std::min(trials_at_once, budget.trials_left()));
         std::vector<trial_request> requests;
         requests.reserve(batch.size());

@@ -1,6 +1,7 @@
 #include "stall_generator.hpp"
 
 #include <algorithm>
+#include <bit>
 
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/generators.hpp>
@@ -23,6 +24,14 @@ constexpr std::string_view several_processors = "4";
 bool has_several_processors(const schedule& input) {
     const auto entry = input.application.parameters.find(std::string(processors_parameter));
     return entry != input.application.parameters.end() && entry->second == several_processors;
+}
+
+/// A kind with a single place would otherwise get the same stall again and again.
+place_kind draw_kind_by_size(const place_table& table) {
+    std::vector<std::uint64_t> weights(place_kinds);
+    for (std::size_t kind = 0; kind < place_kinds; ++kind)
+        weights[kind] = std::bit_width(table.count(static_cast<place_kind>(kind)));
+    return static_cast<place_kind>(*gen::weighted_index(std::move(weights)));
 }
 
 }  // namespace
@@ -155,9 +164,11 @@ duration stall_generator::draw_length(duration scale) {
 void stall_generator::add_at_places(const place_table& table, std::int64_t places_min,
                                     schedule& draft) {
     const bool mixes_kinds = *gen::coin();
-    place_kind kind = table.draw_kind();
+    place_kind kind = draw_kind_by_size(table);
     const duration scale = draw_stall_scale();
-    const std::int64_t places = *gen::magnitude(places_min, odds::stalls_max / 2);
+    const std::int64_t places_max = std::clamp(std::ssize(table.places()) / odds::few_places,
+                                               places_min + 1, odds::stalls_max / 2);
+    const std::int64_t places = *gen::magnitude(places_min, places_max);
     duration total{0};
     for (std::int64_t left = places; left > 0; --left) {
         const std::int64_t count = *gen::coin() ? 1 : *gen::magnitude(1, odds::stalls_max / places);
@@ -166,7 +177,7 @@ void stall_generator::add_at_places(const place_table& table, std::int64_t place
             if (total < drawn_delay_max) add_stall(draft, each, length);
             total += length;
         }
-        if (mixes_kinds) kind = table.draw_kind();
+        if (mixes_kinds) kind = draw_kind_by_size(table);
     }
 }
 
