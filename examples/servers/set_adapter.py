@@ -28,7 +28,7 @@ def serve(add: Callable[[str, int], object], read: Callable[[str], Iterable[int]
             if request["f"] == "add":
                 add(request["server"], request["value"])
             else:
-                answer["value"] = sorted(set(read(request["server"])))
+                answer["value"] = sorted(read(request["server"]))
         except Exception as error:  # Each driver has its own classes.
             answer["error"] = repr(error)
         print(json.dumps(answer), flush=True)

@@ -8,6 +8,7 @@ from assertions import always, sometimes
 database = sqlite3.connect("payments.db", isolation_level=None)
 database.execute("PRAGMA journal_mode = WAL")  # the default mode can lose a commit at a power loss
 database.execute("CREATE TABLE IF NOT EXISTS charges (purchase TEXT, key TEXT UNIQUE)")
+database.execute("PRAGMA wal_checkpoint(TRUNCATE)")  # a kill may have left a charge unsynced
 
 
 class Handler(BaseHTTPRequestHandler):

@@ -45,4 +45,4 @@ if "create" in sys.argv:
     stream = {"name": "set", "subjects": ["add"], "num_replicas": 3}
     retry(lambda: request("nats1", "$JS.API.STREAM.CREATE.set", stream))
 else:
-    serve(lambda server, number: request(server, "add", number), read)
+    serve(lambda server, number: request(server, "add", number), lambda it: set(read(it)))

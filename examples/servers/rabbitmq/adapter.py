@@ -51,4 +51,4 @@ signal.signal(signal.SIGALRM, time_out)
 if "create" in sys.argv:
     retry(create)
 else:
-    serve(add, read)
+    serve(add, lambda it: set(read(it)))

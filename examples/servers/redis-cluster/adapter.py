@@ -43,4 +43,4 @@ def read(_: str) -> Iterable[int]:
                 for key in replicated(pipeline(master).keys().function_flush())[0]]
 
 
-serve(add, read)
+serve(add, lambda it: set(read(it)))
