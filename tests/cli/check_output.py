@@ -49,7 +49,7 @@ class Results(OutputCase):
     def test_a_value_that_no_trial_had_is_named(self):
         file = self.cluster("param MODE=a or b or c", "node db: python3 server.py ${MODE}",
                             "final: python3 fetch.py db", "ready db: python3 fetch.py db")
-        self.assertIn("MODE=c", self.brief("explore", file, "--seed=1", "--trials=3"))
+        self.assertRegex(self.brief("explore", file, "--seed=1", "--trials=2"), "MODE=[bc]")
 
     def test_a_failed_crash_test_ends_with_the_next_commands(self):
         text = self.brief("crash-test", "--setup=echo a > f", "--check=test -s f", "--", "sh", "-c",

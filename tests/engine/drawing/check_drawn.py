@@ -90,7 +90,9 @@ class PlantedBugs(DrawnCase):
         lines = self.smallest("explore", file, "--trials=300")
         self.assertRegex(self.violation["kind"], kind)
         self.assertIn(len(self.operations(lines)), range(1, operations_max + 1), lines)
-        self.assertNotRegex(" ".join(lines), "client=|size=")
+        # The name of a transactional anomaly depends on whether its calls share a client.
+        self.assertNotRegex(" ".join(lines),
+                            "size=" if workload == "list-append" else "client=|size=")
         # The store does not expect the hole that a failed sync leaves in its log.
         report = self.report("explore", self.store(workload, "none"), "--trials=8",
                              "--kinds=usual,disk=0")
@@ -124,7 +126,7 @@ class PlantedBugs(DrawnCase):
 
     def test_lists_that_lose_the_last_transaction(self) -> None:
         first = self.check("list-append", "forgetful", "^G|incompatible orders", 4)[0]
-        self.assertRegex(first, r"^op txn append \d+ \d+( r \d+)?$")
+        self.assertRegex(first, r"^op txn append \d+ \d+( r \d+)?( client=\d)?$")
 
 
 class Placing(DrawnCase):

@@ -37,7 +37,7 @@ TEST(examination, keeps_the_victim_down_and_starts_it_in_a_bare_majority) {
                  with_full_stops(fault_plan::of(fault_kind::kill).allow(fault_kind::crash)),
                  kill_of_n2),
         "fault kill n2; wait 1s; operations all; examine; fault resolve_all; fault crash n2; fault "
-        "crash n1; fault crash n3; fault restart n2; fault restart n1; reads; fault resolve_all; ");
+        "crash n3; fault crash n1; fault restart n2; fault restart n3; reads; fault resolve_all; ");
 }
 
 TEST(examination, restarts_one_server_at_a_time_under_at_most) {
@@ -47,7 +47,7 @@ TEST(examination, restarts_one_server_at_a_time_under_at_most) {
     EXPECT_EQ(
         examined(three_servers, fault_plan::of(fault_kind::kill), kill_of_n2),
         "fault kill n2; wait 1s; fault restart n2; operations all; examine; fault resolve_all; " +
-            turn("n2") + turn("n1") + turn("n3"));
+            turn("n2") + turn("n3") + turn("n1"));
 }
 
 TEST(examination, lets_all_servers_catch_up_and_start_together_for_a_cold_start) {
@@ -55,7 +55,7 @@ TEST(examination, lets_all_servers_catch_up_and_start_together_for_a_cold_start)
         examined(three_servers + "cold-start: true\n",
                  with_full_stops(fault_plan::of(fault_kind::kill)), kill_of_n2),
         "fault kill n2; wait 1s; fault restart n2; operations all; examine; fault resolve_all; "
-        "reads; fault kill n2; fault kill n1; fault kill n3; fault resolve_all; ");
+        "reads; fault kill n2; fault kill n3; fault kill n1; fault resolve_all; ");
 }
 
 TEST(examination, uses_only_the_faults_that_are_left) {

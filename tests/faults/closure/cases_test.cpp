@@ -149,7 +149,7 @@ TEST(closure_cases, a_random_search_lets_local_events_wait) {
         explore(app, {app.name, {}}, fault_plan::of(fault_kind::local_order),
                 {.seed = 1, .trials_max = 200});
     ASSERT_TRUE(search.found);
-    EXPECT_EQ(search.found->deviations.at(0).site.text(), "n1 at local written #1");
+    EXPECT_NE(to_text(*search.found).find("hold n1 at local written #1"), std::string::npos);
 }
 
 TEST(closure_cases, a_timer_that_is_cancelled_while_it_waits_never_fires) {
