@@ -105,12 +105,19 @@ void review_hurry(const prepared_schedule& prepared, std::span<const decision> d
         same_failure(longer.violation.value(), report.violation.value()))
         return;
     if (config.listener != nullptr) config.listener->discard_events();
-    // A search would otherwise put faults into the added time, and never end.
-    decision_set offers = std::move(report.offers);
-    std::vector<possible_wait> waits = std::move(report.waits);
+    trial_report shorter = report;
     report = run_unreviewed(prepared, decisions, query, config, space, ignored);
-    report.offers = std::move(offers);
-    report.waits = std::move(waits);
+    // A search would otherwise put faults into the added time, and never end.
+    report.offers = std::move(shorter.offers);
+    report.waits = std::move(shorter.waits);
+    if (report.verdict != verdict::violated || shorter.met.size() != report.met.size()) return;
+    // The failure repeats only if both trials do, so it needs the lines of both, unchanged.
+    for (std::size_t index = 0; index < report.met.size(); ++index)
+        report.met[index] = report.met[index] || shorter.met[index];
+    report.fixed_ordinals.merge(shorter.fixed_ordinals);
+    std::erase_if(report.named_holds, [&](const deviation& it) {
+        return std::ranges::count(shorter.named_holds, it) == 0;
+    });
 }
 
 }  // namespace
