@@ -105,7 +105,7 @@ void review_hurry(const prepared_schedule& prepared, std::span<const decision> d
         same_failure(longer.violation.value(), report.violation.value()))
         return;
     if (config.listener != nullptr) config.listener->discard_events();
-    trial_report shorter = report;
+    outcome shorter = std::move(report);
     report = run_unreviewed(prepared, decisions, query, config, space, ignored);
     // A search would otherwise put faults into the added time, and never end.
     report.offers = std::move(shorter.offers);
