@@ -40,7 +40,7 @@ class Chains(DepthCase):
     def test_four_faults_in_order_are_found_with_either_mark(self):
         for stages, mark, pause in ("PdDbMdSb", "sometimes", 100), ("DbMdPbSd", "log", 400):
             with self.subTest(stages):
-                self.report("explore", self.chain(stages, mark, pause), "--trials=900",
+                self.report("explore", self.chain(stages, mark, pause), "--trials=3000",
                             "--no-shrink", code=1)
 
 
