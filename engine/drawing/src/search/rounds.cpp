@@ -316,14 +316,12 @@ void add_rounds(const search_space& space, trial_draft& draft, const round_optio
 }
 
 void repeat_admin(const search_space& space, trial_draft& draft, time_window window) {
-    if (!space.offer.draw_admin || !space.times_work() || space.offer.servers.empty()) return;
-    random_source random(0);
-    const std::string name = space.offer.draw_admin(space.offer.servers.front(), random).name;
+    if (!space.offer.draw_admin || !space.times_work()) return;
     std::vector<step> again;
     for (const auto& [time, line] : draft.work.steps) {
         const auto* const request = std::get_if<command>(&line);
         if (window.begin <= time && time <= window.end && request != nullptr &&
-            request->name == name)
+            request->name == admin_command)
             again.push_back(line);
     }
     for (step& each : again) draft.work.steps.emplace(window.end + 1ms, std::move(each));

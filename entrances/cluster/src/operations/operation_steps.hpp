@@ -16,8 +16,6 @@
 /// The operations of a cluster as steps of a schedule, and their place in a trial.
 namespace partita::detail {
 
-inline constexpr const char* admin_command = "admin";
-
 /// Adds the commands that the file allows.
 void add_operation_steps(application&, const std::shared_ptr<const cluster_file>&);
 

@@ -45,6 +45,8 @@ inline constexpr const char* examine_command = "examine";
 inline constexpr const char* reads_command = "reads";
 inline constexpr const char* operations_step_name = "operations";
 inline constexpr const char* ready_step_name = "ready";
+/// The step that runs an `admin` line of a cluster file.
+inline constexpr const char* admin_command = "admin";
 
 /// Whether a step or a deviation makes a disk full or lets it fail.
 [[nodiscard]] bool injects_disk_errors(const schedule&);
