@@ -346,7 +346,15 @@ void add_lasting_fault(const search_space& space, trial_draft& draft) {
          is_everywhere ? space.victims : std::vector{gen::pick(space.victims)}) {
         const moment place{.time = space.work_begin, .node = each};
         drafted_fault fault{*space.fault_at(form, place, size), form.kind, each};
+        // It would keep those steps from waiting, so it has a break at each.
+        for (const duration time : draft.ready_times()) {
+            fault.length = time - 1ms - fault.time;
+            if (fault.length > 0s) (void)draft.add(fault);
+            fault.time = time + 1ms;
+        }
         fault.length.reset();
+        if (draft.awaits_readiness())
+            fault.length = std::max<duration>(draft.work.length - fault.time, 1ms);
         (void)draft.add(std::move(fault));
     }
 }

@@ -113,7 +113,45 @@ duration trial_draft::end_of_next(const step& line, duration from) const {
     return next == work.steps.end() ? duration::max() : next->first + 1ns;
 }
 
-void trial_draft::add_outages(const drafted_fault& fault, std::vector<outage>& all) const {
+// After a disk error, a server may refuse work until it has restarted.
+duration trial_draft::end_of_effect(const drafted_fault& fault) const {
+    if (!fails_disk(fault)) return std::max(fault.end(), fault.time + 1ns);
+    duration end = duration::max();
+    for (const drafted_fault& each : faults_) {
+        if (each.is_timed && each.node == fault.node && each.time > fault.end() &&
+            row_of(each.kind).impact == node_impact::ends)
+            end = std::min(end, each.end());
+    }
+    return end;
+}
+
+bool trial_draft::may_last_at(const drafted_fault& fault, duration time) const {
+    if (!fault.is_timed) return !fault.faulty.empty();
+    return fault.time <= time && time <= end_of_effect(fault);
+}
+
+std::vector<duration> trial_draft::ready_times() const {
+    std::vector<duration> times;
+    if (!awaits_readiness()) return times;
+    const step ready = *space_->offer.ready_step;
+    for (const auto& each : work.steps) {
+        const auto lasts = [&](const drafted_fault& it) { return may_last_at(it, each.first); };
+        if (each.second == ready && std::ranges::none_of(faults_, lasts))
+            times.push_back(each.first);
+    }
+    return times;
+}
+
+bool trial_draft::spoils_ready_step(const drafted_fault& fault) const {
+    return std::ranges::any_of(ready_times(), [&](duration time) {
+        return may_last_at(fault, time) && std::ranges::any_of(faults_, [&](const auto& it) {
+                   return it.time > time && !it.faulty.empty();
+               });
+    });
+}
+
+void trial_draft::add_outages(const drafted_fault& fault, const std::vector<duration>& waits,
+                              std::vector<outage>& all) const {
     for (const node_id node : fault.faulty) {
         if (!fault.is_timed) {
             // Nodes that restart at once are never down together, so all of them count as one.
@@ -122,18 +160,10 @@ void trial_draft::add_outages(const drafted_fault& fault, std::vector<outage>& a
                 all.push_back({0s, duration::max(), is_instant ? node_id{} : node, is_recovery});
             continue;
         }
-        duration end = std::max(fault.end(), fault.time + 1ns);
-        // After a disk error, a server may refuse work until it has restarted.
-        if (fails_disk(fault)) {
-            end = duration::max();
-            for (const drafted_fault& each : faults_) {
-                if (each.is_timed && each.node == node && each.time > fault.end() &&
-                    row_of(each.kind).impact == node_impact::ends)
-                    end = std::min(end, each.end());
-            }
-        }
-        const duration ready =
-            awaits_readiness() ? end_of_next(*space_->offer.ready_step, end) : end;
+        const duration end = end_of_effect(fault);
+        duration ready = awaits_readiness() ? duration::max() : end;
+        if (const auto next = std::ranges::upper_bound(waits, end); next != waits.end())
+            ready = *next + 1ns;
         // A system that may lose its majority still needs some nodes that have their memory. So
         // the recoveries count then, but only among each other.
         const bool needs_majority = 2 * std::size_t{space_->plan.tolerance} <= space_->nodes.size();
@@ -148,7 +178,8 @@ bool trial_draft::tolerates(std::vector<outage> added, bool is_full_stop) const 
     if (added.empty() || space_->plan.tolerance >= space_->nodes.size()) return true;
     const outage own = added.front();
     std::vector<outage> all;
-    for (const drafted_fault& each : faults_) add_outages(each, all);
+    const std::vector<duration> waits = ready_times();
+    for (const drafted_fault& each : faults_) add_outages(each, waits, all);
     for (const auto& [time, each] : work.steps) {
         const auto* const request = std::get_if<command>(&each);
         if (request == nullptr || !space_->offer.changed_node) continue;
@@ -191,11 +222,11 @@ bool trial_draft::add(drafted_fault fault) {
         !std::ranges::all_of(fault.faulty, [&](node_id it) { return plan.covers(it); }))
         return false;
     std::vector<outage> outages;
-    add_outages(fault, outages);
+    add_outages(fault, ready_times(), outages);
     const bool is_full_stop = plan.allows_full_stop && space_->offer.expects_full_stops() &&
                               row_of(fault.kind).impact == node_impact::ends &&
                               fault.faulty.size() == space_->nodes.size();
-    if (!tolerates(std::move(outages), is_full_stop)) return false;
+    if (spoils_ready_step(fault) || !tolerates(std::move(outages), is_full_stop)) return false;
     faults_.push_back(std::move(fault));
     return true;
 }

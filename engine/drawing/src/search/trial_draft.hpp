@@ -58,6 +58,8 @@ class trial_draft {
     [[nodiscard]] bool is_held(node_id, duration) const;
     /// Whether a node counts as faulty until a step has seen it ready.
     [[nodiscard]] bool awaits_readiness() const;
+    /// Of those steps, in order. One that any fault outlasts does not wait, and is left out.
+    [[nodiscard]] std::vector<duration> ready_times() const;
     /// Whether its world has sites during `setup:` commands.
     [[nodiscard]] bool disturbs_setup() const;
     [[nodiscard]] schedule to_schedule(bool has_given_lines = true) const;
@@ -86,7 +88,13 @@ class trial_draft {
     void drop_blocked_commands(timed_steps&) const;
     void complete(drafted_fault&) const;
     [[nodiscard]] duration end_of_next(const step&, duration from) const;
-    void add_outages(const drafted_fault&, std::vector<outage>&) const;
+    [[nodiscard]] duration end_of_effect(const drafted_fault&) const;
+    [[nodiscard]] bool may_last_at(const drafted_fault&, duration) const;
+    /// Whether it would last at one of ready_times(), on which a later fault relies.
+    [[nodiscard]] bool spoils_ready_step(const drafted_fault&) const;
+    /// `waits` is the result of ready_times().
+    void add_outages(const drafted_fault&, const std::vector<duration>& waits,
+                     std::vector<outage>&) const;
     [[nodiscard]] bool tolerates(std::vector<outage> added, bool is_full_stop) const;
 
     const search_space* space_;
