@@ -20,8 +20,9 @@ search_recall::search_recall(const application& app, const schedule& background,
         reference.name = background.application.name;
         for (const auto& [name, value] : background.application.parameters)
             reference.parameters[name] = value;
-        // A fault in the first start would count as an ordinary one.
+        // No other trial builds on a fault in the first start.
         const bool is_in_first_start =
+            origin.sign != failure_sign &&
             origin.schedule.application.parameters.contains(std::string(first_start_parameter));
         origin.is_spent = is_in_first_start || !check_schedule(app, whole.schedule);
         if (!origin.is_spent) waiting_.emplace_back(digest, std::move(whole));

@@ -181,8 +181,7 @@ class default_search final : public shape_table {
             stalls_->learn(trial.schedule, report);
         }
         trial_worth worth;
-        worth.disturbs_first_start =
-            is_of(part::first_start, trial) && !intent->draft.faults().empty();
+        worth.disturbs_first_start = disturbs_first_start(trial, intent->draft);
         if (is_undeclared_overlap(trial.schedule, report)) worth.discarded_by = excuse::overlap;
         if (drawn != nullptr && report.verdict == verdict::inconclusive &&
             is_of(part::long_time, trial) && is_at_bound(report.violation.value()))
@@ -197,7 +196,9 @@ class default_search final : public shape_table {
              has_kind(report, violation_kind::no_recovery, violation_kind::client_failed)))
             worth.discarded_by = excuse::drawn_wait;
         if (report.verdict != verdict::inconclusive) credit(intent->draft, trial.schedule, report);
-        if (report.verdict == verdict::violated && !worth.disturbs_first_start)
+        if (report.verdict == verdict::violated &&
+            (!worth.disturbs_first_start || space_.options.judges_first_start ||
+             report.tally.has_acknowledged))
             remember_failure(trial.schedule, report.violation.value());
         if (intent->turn) learn_turn(*intent, trial, report, worth);
         if (drawn == nullptr) space_.measure(measured(trial.schedule, report));
@@ -272,6 +273,13 @@ class default_search final : public shape_table {
 
     [[nodiscard]] static bool is_of(part sort, const drawn_trial& trial) {
         return trial.shape == static_cast<std::size_t>(sort);
+    }
+    [[nodiscard]] bool disturbs_first_start(const drawn_trial& trial,
+                                            const trial_draft& draft) const {
+        const bool is_recalled =
+            is_of(part::recalled, trial) && space_.is_free(first_start_parameter) &&
+            draft.world.parameters.contains(std::string(first_start_parameter));
+        return (is_of(part::first_start, trial) || is_recalled) && !draft.faults().empty();
     }
     /// A bug that needs one plain fault should show in a trial that is quick to shrink.
     [[nodiscard]] bool is_beginning() const { return draws_ <= odds::rounds_min; }
