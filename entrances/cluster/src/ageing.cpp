@@ -1,9 +1,13 @@
 #include "ageing.hpp"
 
+#include <partita/checkers/operation_counts.hpp>
+#include <partita/text/progress.hpp>
 #include <partita/text/quote.hpp>
+#include <partita/trials/printed_history.hpp>
 #include <partita/trials/supervision.hpp>
 
 #include "cluster_control.hpp"
+#include "phases.hpp"
 #include "workload/outage_watch.hpp"
 #include "workload/prober.hpp"
 
@@ -32,6 +36,8 @@ class ageing_client {
                                           workload.timeout + 1s);
         shared_.forgive_events();
         if (shared_.successes != old_successes) return;
+        // Unlike in the rest of a set-up, the system has been working.
+        if (trial_.control()->has_property("exits")) trial_.take("check exits");
         if (++failures_ == failures_max) throw bound_reached{"the updates of the ageing failed"};
         trial_.take("wait 1s");
     }
@@ -80,6 +86,23 @@ void age_system(live_trial& trial, const cluster_layout& cluster, const settings
         wait_in_pieces(trial, 1min);
         resources_of(trial, cluster).forgive_events();
     }
+}
+
+std::vector<function_outcomes> operations_after_ageing(const trace& log) {
+    const auto ends = log.notes<setup_end>();
+    const auto calls = log.notes<watch_call>();
+    if (ends.empty() || calls.empty() || calls.front().at >= ends.front().at)
+        return printed_operations(log);
+    const unwatched_scope unwatched;
+    const auto lines = log.notes<history_line>();
+    client_history history = printed_history(log).value_or(client_history{});
+    std::erase_if(history, [&](const client_operation& it) {
+        return lines.at(it.line - 1).at < ends.front().at;
+    });
+    std::vector<function_outcomes> counts;
+    for (function_count& each : count_operations(history))
+        counts.push_back({std::move(each.function), each.ok, each.failed, each.unknown});
+    return counts;
 }
 
 }  // namespace partita::detail

@@ -13,4 +13,7 @@ namespace partita::detail {
 /// bound_reached if the system does not take the updates.
 void age_system(live_trial&, const cluster_layout&, const settings&);
 
+/// As printed_operations(), but without those updates, which all trials of a search share.
+[[nodiscard]] std::vector<function_outcomes> operations_after_ageing(const trace&);
+
 }  // namespace partita::detail

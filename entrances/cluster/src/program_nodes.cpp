@@ -16,6 +16,7 @@
 #include <partita/trials/stalls.hpp>
 #include <partita/trials/violation_kinds.hpp>
 
+#include "ageing.hpp"
 #include "loop_pauses.hpp"
 
 namespace partita {
@@ -159,7 +160,7 @@ application with_programs(application app) {
     app.thread_step_in = thread_step_in;
     app.runtime_stacks_in = runtime_stacks_in;
     app.uncontrolled = uncontrolled_in_programs;
-    app.operations_in = printed_operations;
+    app.operations_in = detail::operations_after_ageing;
     app.has_slow_trials = true;
     app.bounds_are_findings = false;
     app.minor_messages = {"tcp_ack"};

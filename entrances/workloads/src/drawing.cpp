@@ -384,6 +384,10 @@ std::vector<call> ageing_calls(const repertoire& offer, std::uint64_t count) {
     random_source random(0);
     step_writer steps(offer, random);
     steps.skip_values(first_value);
+    // Only a key that is written once shows a loss of old data. Each later trial reads all of them.
+    constexpr std::uint64_t single_keys = 16;
+    constexpr std::uint64_t whole = 100;
+    steps.vary_targets(1 + whole * single_keys / (count + 4 * single_keys));
     // A read of data that only grows would have to carry all those bytes.
     const std::uint64_t size = offer.workload->only_grows ? 0 : std::min(offer.size_max, size_max);
     std::vector<call> calls;
