@@ -460,9 +460,9 @@ result<void> apply_durable(layout_builder& builder, const cluster_line& line) {
         parse_duration(lower_case(joined(word_list(line.words.begin() + 1, line.words.end()), "")));
     if (!time || *time <= 0s || *time > 1h)
         return refuse_workload("found " + shown(text) +
-                               ", expected `after` and a duration up to 1h");
+                               ", expected `after` and a duration above 0s, up to 1h");
     // The other checks follow owners, totals or names, and cannot do without some of the updates.
-    if (workload.row().lost_update == nullptr || workload.row().operations.back().needs_owner)
+    if (workload.row().lost_update == nullptr || workload.row().may_have_lease)
         return refuse_workload("the workload " + workload.row().name +
                                " cannot allow lost updates");
     workload.loss_time = *time;
