@@ -21,7 +21,7 @@ void search_worlds::learn(const trial_report& report) {
     if (!setup_work_) setup_work_ = report.tally.setup_work;
     work_ += work;
     const std::vector<duration>& times = report.tally.timeline.step_times;
-    // The counts of an aged trial include its set-up.
+    // The times of an aged trial include its set-up.
     if (report.verdict != verdict::holds || report.tally.setup_work > 2 * *setup_work_ ||
         times.empty())
         return;
@@ -107,6 +107,9 @@ void search_worlds::learn_ageing(const application_reference& world, const trial
 }
 
 void search_worlds::report(explore_outcome& outcome) const {
+    if (usual_ != space_.undisturbed.application)
+        outcome.left_out.emplace_back(
+            "the first start of an adapter during a fault (--set adapter-start=late)");
     if (!ageing_failure_.empty()) {
         outcome.add_shortfall("faults in an aged system, which does not hold without them: " +
                               ageing_failure_);
