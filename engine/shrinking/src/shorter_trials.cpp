@@ -21,6 +21,8 @@ namespace {
 
 /// The other passes give better results, and can afford a trial of this length.
 constexpr std::size_t short_trial_steps = 24;
+/// Hardly any failure needs this many particular lines.
+constexpr std::size_t needed_pieces_max = 64;
 
 std::optional<read_fault> fault_in(const application& app, const step& line) {
     const auto* const words = std::get_if<fault_step>(&line);
@@ -105,9 +107,11 @@ class trial_cutter {
                 young.application.parameters.erase(std::string(name));
             (void)attempt(young);
         }
+        const schedule whole = current();
         cut_end();
         (void)attempt(with_windows(state_.app, current(), state_.result.report));
         cut_beginning();
+        cut_to_count(whole);
         cut_deviations();
         cut_rounds();
         cut_commands();
@@ -148,12 +152,29 @@ class trial_cutter {
         return true;
     }
 
-    /// Tries halves, then quarters, and so on.
+    /// A trial that is still long may just need some number of calls, whatever happens between
+    /// them. Faults change how many reach a server, so this starts again from the whole trial.
+    void cut_to_count(schedule whole) {
+        if (current().steps.size() <= needed_pieces_max) return;
+        whole.deviations.clear();
+        std::erase_if(whole.steps,
+                      [](const step& it) { return std::holds_alternative<fault_step>(it); });
+        if (fault_count(current()) != 0 && !attempt(whole)) return;
+        schedule hasty = current();
+        std::erase_if(hasty.steps,
+                      [](const step& it) { return std::holds_alternative<wait_step>(it); });
+        if (!attempt(hasty)) cut_waits();
+        cut_end();
+    }
+
+    /// Tries halves, then quarters, and so on, until all pieces seem to be needed.
     static void bisect(const std::function<std::size_t()>& count,
                        const std::function<bool(std::size_t, std::size_t)>& remove) {
+        std::size_t needed = 0;  // in a row
         for (std::size_t size = std::bit_floor(count()); size > 0; size /= 2) {
-            for (std::size_t first = 0; first < count();) {
-                if (!remove(first, std::min(first + size, count()))) first += size;
+            for (std::size_t first = 0; first < count() && needed < needed_pieces_max;) {
+                needed = remove(first, std::min(first + size, count())) ? 0 : needed + 1;
+                if (needed != 0) first += size;
             }
         }
     }
