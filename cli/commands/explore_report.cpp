@@ -68,7 +68,8 @@ std::string format_account(const explore_report& report, const schedule& failing
     if (app.told.empty()) return "";
     const std::string text =
         format_history(app, run_warm(app, failing, isolation_of(report.args.workers)));
-    const bool fits = std::ranges::count(result + text, '\n') <= lines_max;
+    const bool fits =
+        std::ranges::count(result + text + report.common.excuses_text(), '\n') <= lines_max;
     return report.args.is_verbose || fits ? text : "";
 }
 

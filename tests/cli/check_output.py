@@ -28,7 +28,7 @@ class OutputCase(ClusterCase):
 class Results(OutputCase):
     def test_a_failure_ends_with_the_next_commands(self):
         self.brief("new", "shop", "--service")
-        text = self.brief("explore", "shop/test.cluster", "--seed=2", code=1)
+        text = self.brief("explore", "shop/test.cluster", "--seed=1", code=1)
         self.assert_fits(text)
         self.assertNotRegex(text, r"wait \S+\n +wait ")
         explain, replay = text.splitlines()[-2:]
