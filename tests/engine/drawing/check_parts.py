@@ -23,9 +23,10 @@ while True:
     call = json.loads(data)
     if call['f'] == 'add':
         values.append(call['value'])
+        assert str(len(values)) != os.environ.get('LIMIT')
         is_old = time.time() > start + int(os.environ['AGE'])
         print(call['value'], 'old' * is_old, file=log)
-        due = due or time.time() + 1
+        due = due or time.time() + int(os.environ.get('PERIOD', 1))
     answer = {'value': sorted(set(map(int, values)))} if call['f'] == 'read' else {}
     server.sendto(json.dumps(answer).encode(), peer)
 """
@@ -69,6 +70,28 @@ class RecentLosses(PartCase):
             self.report("explore", self.store(f"durable: after {time}", "faults: crash"),
                         "--trials=12", "--no-shrink", code=code)
 
+    def test_a_server_needs_that_time_without_a_break(self):
+        for fault, end in ("freeze", "thaw"), ("pause", "resume"), ("kill", "restart"):
+            lines = "op add 1", "wait 100ms", f"fault {fault} db", "wait 3s"
+            with self.subTest(fault):
+                file = self.store("durable: after 2s", "env PERIOD=20")
+                self.account(file, *lines, "fault crash db")
+                self.account(file, *lines, f"fault {end} db", "wait 1950ms", "fault crash db")
+                self.account(file, *lines, f"fault {end} db", "wait 3s", "fault crash db", code=1)
+
+    def test_a_read_counts_unless_it_shows_an_update_that_may_be_lost(self):
+        file = self.cluster("node a: sleep infinity", "node b: sleep infinity", "workload: kv",
+                            "durable: after 2s", "op put: sh -c 'echo ${value} > ${key}'",
+                            "op get: sh -c 'test ! -e ${key} || mkdir ${key}-read || cat ${key}'")
+        lines = "op put 1 7", "wait 1s", "fault crash b", "fault restart b", "wait 9s"
+        steps = (f"--with={it}" for it in (*lines, "op put 1 8", "wait 9s", "op get 1"))
+        self.assertEqual(self.report("run", file, *steps, code=1)["violation"]["property"],
+                         "history")
+
+    def test_a_lock_cannot_allow_losses(self):
+        file = self.cluster("workload: lock", "adapter: cat", "durable: after 2s")
+        self.assertIn("cannot allow lost updates", self.text("run", file, code=2))
+
     def test_a_write_that_has_survived_must_give_way_to_a_later_one(self):
         file = self.cluster("workload: kv", "durable: after 2s",
                             "op put: sh -c 'test -e ${key} || echo ${value} > ${key}; sync'",
@@ -87,9 +110,25 @@ class Ages(PartCase):
         file, lines = self.store(age=3600), ("op add 1", "wait 2s", "fault kill db")
         self.account(file, "--set=aged-minutes=59", *lines)
         self.account(file, "--set=aged-minutes=61", *lines, code=1)
-        counts = [self.report("explore", file, "--trials=1", f"--set=aged-updates={it}")
-                  ["tested"]["operations"]["add"]["ok"] for it in (0, 50)]
+        counts = [self.report("run", file, f"--set=aged-updates={it}")["operations"]["add"]["ok"]
+                  for it in (0, 50)]
         self.assertEqual(counts[1] - counts[0], 50)
+
+    def test_a_search_does_not_count_those_updates_for_its_trials(self):
+        young, old = (self.report("explore", self.store(), "--trials=1", f"--set=aged-updates={it}")
+                      ["tested"]["operations"] for it in (0, 50))
+        self.assertEqual(old, young)
+
+    def test_an_exit_during_the_ageing_is_a_violation(self):
+        report = self.report("run", self.store("env LIMIT=10"), "--set=aged-updates=50", code=1)
+        self.assertEqual(report["violation"]["property"], "exits")
+
+    def test_later_updates_do_not_hide_a_loss_of_old_keys(self):
+        for loss, code in ("rm k*", 1), ("true", 0):
+            put = f"test ${{value}} != 1000030 || {loss}; echo ${{value}} > k${{key}}"
+            file = self.cluster("workload: kv", "setup: true", f"op put: sh -c '{put}'",
+                                "op get: sh -c 'test ! -e k${key} || cat k${key}'")
+            self.report("run", file, "--set=aged-updates=100", code=code)
 
     def test_a_bad_age_is_refused(self):
         for setting in "aged-minutes=2h", "aged-updates=100001":
@@ -139,6 +178,48 @@ class Switches(PartCase):
                     most = max(most, count)
             return most
         self.assertEqual([most_frozen(it) for it in (1, 2, "all")], [1, 2, 3])
+
+
+class Tolerance(PartCase):
+    def test_no_fault_keeps_a_search_from_waiting_until_a_server_is_ready(self):
+        file = self.cluster(*(f"node {it}: sleep 1000" for it in "abc"), "client: sleep 30",
+                            *(f"ready {it}: true" for it in "abc"), "faults: kill clock, at most 1")
+        waits = 0
+        for trial in self.trials(file, "--trials=60"):
+            wrong_clocks, recovering = 0, set()
+            for step in trial["schedule"]["steps"]:
+                fault = step.get("fault", {}).get("name")
+                command = step.get("command", {}).get("name")
+                if command == "examine":
+                    break
+                wrong_clocks += {"clock": 1, "end": -1}.get(fault, 0)
+                if command == "ready" and wrong_clocks == 0:
+                    recovering, waits = set(), waits + 1
+                if fault == "kill":
+                    recovering.add(step["fault"]["arguments"][0])
+                    self.assertEqual(len(recovering), 1, trial)
+        self.assertGreater(waits, 20)
+
+
+class SetUps(PartCase):
+    def test_a_failure_in_a_first_start_also_fails_the_search_that_continues(self):
+        start = "test -e made || { true > made; echo 1 > made; sync; }; test -s made && sleep 1000"
+        file = self.cluster(f"node db: sh -c '{start}'", "ready db: test -s made",
+                            "client: sleep 1", "faults: kill")
+        search = "explore", file, "--first-start", "--no-shrink", "--continue=search.db"
+        self.report(*search, "--trials=200", code=1)
+        self.assertEqual(self.report(*search, "--trials=3", code=1)["found_by"], "recalled")
+
+
+class Counts(PartCase):
+    def test_a_shrink_finds_the_number_of_calls_that_a_failure_needs(self):
+        rounds = [(f"op add {it}", "wait 50ms", "fault pause db", "fault resume db")
+                  for it in range(1, 60)]
+        file = write("a.schedule", f"app processes cluster={self.store('env LIMIT=40')}",
+                     *(line for lines in rounds for line in lines))
+        text = self.text("shrink", file, "--trials=100", code=1)
+        shrunk = text.split("after:")[1].split("replay:")[0]
+        self.assertEqual((shrunk.count("op add"), shrunk.count("fault pause")), (40, 0))
 
 
 class Windows(PartCase):
