@@ -12,7 +12,8 @@ namespace {
 /// Whether trace_detail::notes keeps the event.
 bool is_notable(event_kind kind) {
     using enum event_kind;
-    return is_one_of(kind, note, invoke, respond, fault, failure, bound, crash, restart, drop);
+    return is_one_of(kind, note, invoke, respond, fault, failure, bound, crash, restart, drop,
+                     pause, resume, disk_fault);
 }
 
 /// Keeps the rolling hash in a register, which avoids a store and load per word.

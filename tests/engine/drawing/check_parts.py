@@ -71,13 +71,24 @@ class RecentLosses(PartCase):
                         "--trials=12", "--no-shrink", code=code)
 
     def test_a_server_needs_that_time_without_a_break(self):
-        for fault, end in ("freeze", "thaw"), ("pause", "resume"), ("kill", "restart"):
+        for fault, end in [("freeze", "thaw db"), ("pause", "resume db"), ("kill", "restart db"),
+                           ("freeze", "resolve_all")]:
             lines = "op add 1", "wait 100ms", f"fault {fault} db", "wait 3s"
             with self.subTest(fault):
                 file = self.store("durable: after 2s", "env PERIOD=20")
                 self.account(file, *lines, "fault crash db")
-                self.account(file, *lines, f"fault {end} db", "wait 1950ms", "fault crash db")
-                self.account(file, *lines, f"fault {end} db", "wait 3s", "fault crash db", code=1)
+                self.account(file, *lines, f"fault {end}", "wait 1950ms", "fault crash db")
+                self.account(file, *lines, f"fault {end}", "wait 3s", "fault crash db", code=1)
+
+    def test_a_search_knows_those_breaks_too(self):
+        file = self.store("durable: after 2s", "faults: crash pause freeze")
+        self.report("explore", file, "--trials=30", "--no-shrink")
+
+    def test_a_fault_that_can_delay_a_sync_is_an_excuse_only_for_a_while(self):
+        file = self.store("durable: after 2s", "env PERIOD=20")
+        for time, code in ("1s", 0), ("40s", 1):
+            self.account(file, "fault clock db -1s", "fault end clock db -1s", f"wait {time}",
+                         "op add 1", "wait 3s", "fault crash db", code=code)
 
     def test_a_read_counts_unless_it_shows_an_update_that_may_be_lost(self):
         file = self.cluster("node a: sleep infinity", "node b: sleep infinity", "workload: kv",
@@ -206,9 +217,11 @@ class SetUps(PartCase):
         start = "test -e made || { true > made; echo 1 > made; sync; }; test -s made && sleep 1000"
         file = self.cluster(f"node db: sh -c '{start}'", "ready db: test -s made",
                             "client: sleep 1", "faults: kill")
-        search = "explore", file, "--first-start", "--no-shrink", "--continue=search.db"
-        self.report(*search, "--trials=200", code=1)
-        self.assertEqual(self.report(*search, "--trials=3", code=1)["found_by"], "recalled")
+        search = "explore", file, "--no-shrink", "--continue=search.db"
+        self.report(*search, "--first-start", "--trials=200", code=1)
+        self.report(*search, "--trials=3")
+        report = self.report(*search, "--first-start", "--trials=3", code=1)
+        self.assertEqual(report["found_by"], "recalled")
 
 
 class Counts(PartCase):

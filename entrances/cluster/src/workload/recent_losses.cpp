@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <vector>
 
 #include <partita/checkers/operation_counts.hpp>
 #include <partita/trials/printed_history.hpp>
@@ -12,60 +13,91 @@
 namespace partita::detail {
 namespace {
 
+using namespace std::chrono_literals;
+
 bool is_among(std::string_view verb, std::initializer_list<std::string_view> verbs) {
     return std::ranges::count(verbs, verb) != 0;
 }
 
+/// Both limits are included.
+struct time_span {
+    time_point begin;
+    time_point end;
+};
+
 /// A server that syncs by a timer needs the whole promised time without a break.
 class sync_clock {
    public:
-    /// Call for the events of its node, in order.
+    /// Call for the events of its node, in order. The result must not depend on those that only a
+    /// detailed trace has.
     void read(const trace& log, const traced_event& event, duration promise) {
-        if (obstacles_.empty() && event.at - last_break_ >= promise) synced_ = event.at - promise;
-        const std::set<obstacle> old_obstacles = obstacles_;
-        const std::string_view verb = event.kind == event_kind::fault ? log.reason(event) : "";
-        const bool starts = note_in<program_start>(log, event).has_value();
-        if (is_among(verb, {"kill", "stop", "recreate"})) obstacles_.insert(obstacle::ended);
-        if (starts || verb == "restart") obstacles_.erase(obstacle::ended);
-        if (verb == "freeze") obstacles_.insert(obstacle::frozen);
-        if (is_among(verb, {"thaw", "resume", "kill"})) obstacles_.erase(obstacle::frozen);
-        if (event.kind == event_kind::pause) obstacles_.insert(obstacle::paused);
-        if (event.kind == event_kind::resume) obstacles_.erase(obstacle::paused);
-        if (event.kind == event_kind::disk_fault ||
-            is_among(verb, {"stall", "clock", "freeze_child", "kill_child"}))
-            obstacles_.insert(obstacle::hindered);
-        if (event.kind == event_kind::restart) {
-            obstacles_.clear();
-            synced_ = event.at;
+        const duration needed =
+            promise + (event.at - promise < hindered_until_ ? writeback_time : 0s);
+        if (halts_.empty()) {
+            if (!is_recovering_ && event.at - last_break_ >= needed)
+                unsynced_.begin = std::max(unsynced_.begin, event.at - needed);
+            unsynced_.end = event.at;
         }
-        if (starts || obstacles_ != old_obstacles) last_break_ = event.at;
+        const std::set<halt> old_halts = halts_;
+        const std::string_view verb = event.kind == event_kind::fault ? log.reason(event) : "";
+        const bool listens = note_in<server_listens>(log, event).has_value();
+        const bool starts = listens || note_in<program_start>(log, event);
+        has_listened_ = has_listened_ || listens;
+        if (starts) is_recovering_ = has_listened_ && !listens;
+        if (is_among(verb, {"kill", "stop", "recreate"})) halts_.insert(halt::ended);
+        if (verb == "restart") halts_.erase(halt::ended);
+        if (verb == "freeze") halts_.insert(halt::frozen);
+        if (is_among(verb, {"thaw", "resume"})) halts_.erase(halt::frozen);
+        if (event.kind == event_kind::pause) halts_.insert(halt::paused);
+        if (event.kind == event_kind::resume) halts_.erase(halt::paused);
+        if (starts || verb == "resolve_all" || event.kind == event_kind::restart) halts_.clear();
+        if (starts || halts_ != old_halts) last_break_ = event.at;
+        // A server may answer calls while it shuts down.
+        if (note_in<program_killed>(log, event)) unsynced_.end = event.at;
+        if (event.kind == event_kind::restart) unsynced_ = {event.at, event.at};
+        read_hindrance(event, verb);
     }
 
-    /// What was acknowledged before this time must be on its disk.
-    [[nodiscard]] time_point synced() const { return synced_; }
+    /// The time of the updates that it may have taken, and need not have synced.
+    [[nodiscard]] time_span unsynced() const { return unsynced_; }
 
    private:
-    /// No event tells when a hindered server works normally again.
-    enum class obstacle : std::uint8_t { ended, frozen, paused, hindered };
+    enum class halt : std::uint8_t { ended, frozen, paused };
+    /// After this time, the disk has the data even without a sync.
+    static constexpr duration writeback_time = 30s;
 
-    std::set<obstacle> obstacles_;
+    /// These faults can delay a sync while the server goes on.
+    void read_hindrance(const traced_event& event, std::string_view verb) {
+        const bool lasts = hindered_until_ == time_point::max();
+        if (lasts ? is_among(verb, {"end clock", "end freeze_child", "resolve_all"})
+                  : event.kind == event_kind::disk_fault || is_among(verb, {"stall", "kill_child"}))
+            hindered_until_ = event.at + writeback_time;
+        if (is_among(verb, {"clock", "freeze_child"})) hindered_until_ = time_point::max();
+    }
+
+    std::set<halt> halts_;
+    bool has_listened_ = false;
+    bool is_recovering_ = false;
     time_point last_break_{};
-    time_point synced_{};
+    time_point hindered_until_ = time_point::min();
+    time_span unsynced_{};
 };
 
-/// For the time of each power loss, that of the oldest update which it or a later one may take.
-std::map<time_point, time_point> power_losses_in(const trace& log, duration promise) {
+/// A power loss may have taken the updates of these times.
+std::vector<time_span> lossy_times_in(const trace& log, duration promise) {
     std::map<node_id, sync_clock> clocks;
-    std::map<time_point, time_point> losses;
+    std::vector<time_span> times;
     for (const traced_event& each : log.events()) {
-        sync_clock& clock = clocks[each.kind == event_kind::fault ? each.subject : each.node];
-        clock.read(log, each, promise);
-        if (each.kind != event_kind::crash) continue;
-        losses.emplace(each.at, each.at - promise);
-        for (auto it = losses.lower_bound(clock.synced()); it != losses.end(); ++it)
-            it->second = std::min(it->second, clock.synced());
+        const node_id node = each.kind == event_kind::fault ? each.subject : each.node;
+        if (node == node_id{}) {
+            for (auto& [id, clock] : clocks) clock.read(log, each, promise);
+            continue;
+        }
+        clocks[node].read(log, each, promise);
+        if (each.kind == event_kind::crash)
+            times.insert(times.end(), {{each.at - promise, each.at}, clocks[node].unsynced()});
     }
-    return losses;
+    return times;
 }
 
 }  // namespace
@@ -74,13 +106,14 @@ void allow_recent_losses(client_history& history, const trace& log,
                          const cluster_workload& workload) {
     constexpr std::int64_t first_own_process = 1'000'000;
     if (!workload.loss_time) return;
-    const std::map<time_point, time_point> losses = power_losses_in(log, *workload.loss_time);
+    const std::vector<time_span> losses = lossy_times_in(log, *workload.loss_time);
     if (losses.empty()) return;
     const auto lines = log.notes<history_line>();
     const auto precedes_loss = [&](const client_operation& it) {
-        const auto loss = losses.lower_bound(lines.at(it.line - 1).at);
-        return loss != losses.end() &&
-               (it.response_line == 0 || lines.at(it.response_line - 1).at >= loss->second);
+        return std::ranges::any_of(losses, [&](const time_span& span) {
+            return lines.at(it.line - 1).at <= span.end &&
+                   (it.response_line == 0 || lines.at(it.response_line - 1).at >= span.begin);
+        });
     };
     const bool has_unique_values = workload.row().shared_keys != 0 && !workload.row().only_grows;
     // By key and value. Where values are not unique, a read may show any update of its key.
@@ -101,7 +134,7 @@ void allow_recent_losses(client_history& history, const trace& log,
             first_doubts.find({each->key, has_unique_values ? each->result : history_value{}});
         const bool may_be_undone =
             precedes_loss(*each) || (workload.members.size() > 1 && results.contains(each->key) &&
-                                     lines.at(each->response_line - 1).at >= losses.begin()->first);
+                                     lines.at(each->response_line - 1).at >= losses.front().end);
         if (may_be_undone && doubt != first_doubts.end() && doubt->second < each->responded) {
             each->outcome = response_kind::fail;
         } else {
