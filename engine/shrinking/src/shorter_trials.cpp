@@ -152,7 +152,7 @@ class trial_cutter {
         return true;
     }
 
-    /// A trial that is still long may just need some number of calls, whatever happens between
+    /// A trial that is still long may just need some number of calls, with any steps between
     /// them. Faults change how many reach a server, so this starts again from the whole trial.
     void cut_to_count(schedule whole) {
         if (current().steps.size() <= needed_pieces_max) return;
