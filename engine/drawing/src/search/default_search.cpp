@@ -152,6 +152,9 @@ class default_search final : public shape_table {
         drawn_trial trial = completed(
             sample(rc::gen::exec([this, chosen] { return draw_part(static_cast<part>(chosen)); })));
         trial.shape = chosen;
+        // A fault at a call has one turn, and a restart would end the wait that it has caused.
+        trial.is_examinable =
+            !is_of(part::calls, trial) || space_.options.examined_percent.has_value();
         return trial;
     }
 
