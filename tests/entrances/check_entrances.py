@@ -177,9 +177,7 @@ ENTRANCES = {
 }
 
 
-class Entrances(image_case.ImageCase):
-    """Has one test for each row, such as Entrances.test_template."""
-
+class EntranceCase(image_case.ImageCase):
     def call(self, entrance: Entrance, line: str, *codes: int) -> str:
         result = subprocess.run([entrance.program, *shlex.split(line)], capture_output=True,
                                 text=True)
@@ -243,8 +241,23 @@ class Entrances(image_case.ImageCase):
         self.call(entrance, f"run {write('calm.json', json.dumps(calm))}", 0)
 
 
+class Clusters(EntranceCase):
+    """These classes have one test for each row, such as Clusters.test_template."""
+
+
+class Services(EntranceCase):
+    pass
+
+
+class Others(EntranceCase):
+    pass
+
+
+CLASSES = {"cluster_file": Clusters, "template": Clusters, "workload": Services,
+           "compose": Services}
 for name, row in ENTRANCES.items():
-    setattr(Entrances, f"test_{name}", functools.partialmethod(Entrances.check_entrance, row))
+    setattr(CLASSES.get(name, Others), f"test_{name}",
+            functools.partialmethod(EntranceCase.check_entrance, row))
 
 
 if __name__ == "__main__":
