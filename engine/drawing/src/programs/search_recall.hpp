@@ -4,6 +4,8 @@
 #include <deque>
 #include <optional>
 #include <set>
+#include <utility>
+#include <vector>
 
 #include <partita/schedules/search_memory.hpp>
 #include <partita/trials/explore.hpp>
@@ -38,8 +40,16 @@ class search_recall {
     [[nodiscard]] const search_memory& memory() const { return memory_; }
     /// Adds the trial to a memory, or makes it live again there.
     void add_origin(search_memory&, remembered_trial) const;
+    /// Its fault point counts as tried, so a later search could otherwise hold without a fix.
+    /// `is_excused`: it is one of the first start, which this search only lists.
+    void note_failure(const schedule&, const violation&, bool is_excused);
+    void add_failures(search_memory&) const;
 
    private:
+    using failure_list = std::vector<std::pair<violation, schedule>>;
+
+    failure_list failures_;
+    failure_list excused_failures_;  // apart, so that they cannot displace the others
     const schedule& background_;
     search_memory memory_;
     std::deque<std::pair<std::uint64_t, remembered_trial>> waiting_;

@@ -199,7 +199,11 @@ class default_search final : public shape_table {
              has_kind(report, violation_kind::no_recovery, violation_kind::client_failed)))
             worth.discarded_by = excuse::drawn_wait;
         if (report.verdict != verdict::inconclusive) credit(intent->draft, trial.schedule, report);
-        if (report.verdict == verdict::violated) remember_failure(trial.schedule, report, worth);
+        if (recall_ && report.verdict == verdict::violated)
+            recall_->note_failure(trial.schedule, report.violation.value(),
+                                  worth.disturbs_first_start &&
+                                      !space_.options.judges_first_start &&
+                                      !report.tally.has_acknowledged);
         if (intent->turn) learn_turn(*intent, trial, report, worth);
         if (drawn == nullptr) space_.measure(measured(trial.schedule, report));
         const bool is_origin = !is_survey(trial.contents) && !intent->turn &&
@@ -239,10 +243,7 @@ class default_search final : public shape_table {
         for (const trial_pool::entry& each : pool_.entries)
             recall_->add_origin(
                 memory, {each.trial->draft.to_schedule(false), each.sign.digest, each.turns});
-        for (const auto& list : failures_) {
-            for (const auto& [problem, failing] : list)
-                recall_->add_origin(memory, {failing, search_recall::failure_sign});
-        }
+        recall_->add_failures(memory);
     }
 
    private:
@@ -258,23 +259,6 @@ class default_search final : public shape_table {
             outcome.left_out.emplace_back("stalls, which begin after the first trials");
             outcome.left_out_kinds.push_back(fault_kind::stall);
         }
-    }
-
-    /// Its fault point counts as tried, so a later search could otherwise hold without a fix.
-    void remember_failure(const schedule& failing, const trial_report& report,
-                          const trial_worth& worth) {
-        constexpr std::size_t failures_max = 16;
-        const bool is_excused = worth.disturbs_first_start && !space_.options.judges_first_start &&
-                                !report.tally.has_acknowledged;
-        // Without the parameter, the next search would take it for an ordinary failure.
-        if (!recall_ || (is_excused && !failing.application.parameters.contains(
-                                           std::string(first_start_parameter))))
-            return;
-        auto& list = failures_.at(is_excused ? 1 : 0);
-        const violation& problem = report.violation.value();
-        const auto is_same = [&](const auto& it) { return same_failure(it.first, problem); };
-        if (list.size() < failures_max && std::ranges::none_of(list, is_same))
-            list.emplace_back(problem, failing);
     }
 
     template <typename Value>
@@ -570,8 +554,6 @@ class default_search final : public shape_table {
     fault_points points_{space_};
     trial_pool pool_;
     search_gaps gaps_{space_, points_};
-    // The second list has the excused ones, which must not displace the others.
-    std::array<std::vector<std::pair<violation, schedule>>, 2> failures_;
     bool has_surveyed_ = false;
     std::optional<stall_generator> stalls_;
     std::optional<call_sweep> calls_;
