@@ -12,6 +12,7 @@
 #include <partita/schedules/excuses.hpp>
 #include <partita/sim/trace.hpp>
 #include <partita/trials/account.hpp>
+#include <partita/trials/test_parameters.hpp>
 #include <partita/trials/violation_kinds.hpp>
 
 namespace partita::detail {
@@ -55,8 +56,13 @@ std::optional<std::pair<std::string, std::string>> amend_loop_sites(const trace&
         loops.push_back(site);
     } else {
         const auto pause = unreleased_pause(events, UINT64_MAX);
-        if (!pause || !pause->is_tentative) return std::nullopt;
+        // Where work takes time, such pauses leave no note, but they can still use up a bound.
+        const bool has_work_time =
+            parameters.has(work_time_parameter) && parameters.is(work_time_parameter, "on");
+        if (!has_work_time && (!pause || !pause->is_tentative)) return std::nullopt;
+        const std::string old_sites = to_text(loops);
         loops = without_tentative_pauses(std::move(loops));
+        if (to_text(loops) == old_sites) return std::nullopt;
     }
     return std::pair(std::string("loop-sites"), to_text(loops));
 }

@@ -143,6 +143,11 @@ class Computations(LoopCase):
         # A stored counterexample of an earlier release has this mark.
         self.trial(f"--set=loop-sites={site}/counting", code=1)
 
+    def test_pauses_do_not_use_up_the_bound_where_work_takes_time(self):
+        site = self.site_of_compute()
+        self.build(IMPATIENT.replace("+= 1", "+= 1000") % "1000000")
+        self.trial(f"--set=loop-sites={site}/working", "--set=work-time=on", "--set=recovers=10s")
+
     def test_an_endless_computation_is_a_hang(self):
         self.build("int main(void) { milliseconds(); compute((void*)(%s)); }" % ENDLESS_ROUNDS)
         self.assertRegex(self.trial("--watchdog=2s", code=1), r"kind: hang .* in compute")
