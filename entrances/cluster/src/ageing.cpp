@@ -1,7 +1,5 @@
 #include "ageing.hpp"
 
-#include <partita/checkers/operation_counts.hpp>
-#include <partita/text/progress.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/printed_history.hpp>
 #include <partita/trials/supervision.hpp>
@@ -93,16 +91,7 @@ std::vector<function_outcomes> operations_after_ageing(const trace& log) {
     const auto calls = log.notes<watch_call>();
     if (ends.empty() || calls.empty() || calls.front().at >= ends.front().at)
         return printed_operations(log);
-    const unwatched_scope unwatched;
-    const auto lines = log.notes<history_line>();
-    client_history history = printed_history(log).value_or(client_history{});
-    std::erase_if(history, [&](const client_operation& it) {
-        return lines.at(it.line - 1).at < ends.front().at;
-    });
-    std::vector<function_outcomes> counts;
-    for (function_count& each : count_operations(history))
-        counts.push_back({std::move(each.function), each.ok, each.failed, each.unknown});
-    return counts;
+    return printed_operations_since(log, ends.front().at);
 }
 
 }  // namespace partita::detail

@@ -70,10 +70,20 @@ result<client_history> printed_history(const trace& log, const name_map& hosts,
 }
 
 std::vector<function_outcomes> printed_operations(const trace& log) {
+    return printed_operations_since(log, time_point::min());
+}
+
+std::vector<function_outcomes> printed_operations_since(const trace& log, time_point begin) {
     if (log.notes<history_check>().empty()) return {};
     const detail::unwatched_scope unwatched;
+    client_history operations = printed_history(log).value_or(client_history{});
+    if (begin != time_point::min()) {
+        const auto lines = log.notes<history_line>();
+        std::erase_if(operations,
+                      [&](const client_operation& it) { return lines.at(it.line - 1).at < begin; });
+    }
     std::vector<function_outcomes> counts;
-    for (function_count& each : count_operations(printed_history(log).value_or(client_history{})))
+    for (function_count& each : count_operations(operations))
         counts.push_back({std::move(each.function), each.ok, each.failed, each.unknown});
     return counts;
 }

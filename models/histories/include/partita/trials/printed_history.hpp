@@ -46,6 +46,8 @@ PARTITA_MESSAGE(history_withdrawal, first_line)
 
 /// Sorted by function. Empty if no history was printed, or if it cannot be read.
 [[nodiscard]] std::vector<function_outcomes> printed_operations(const trace&);
+/// Only those that began at this time or later.
+[[nodiscard]] std::vector<function_outcomes> printed_operations_since(const trace&, time_point);
 /// Adds the counts to a total. Both are sorted by function.
 void add_operations(std::vector<function_outcomes>& total, const std::vector<function_outcomes>&);
 
