@@ -23,6 +23,8 @@ namespace {
 constexpr std::size_t short_trial_steps = 24;
 /// Hardly any failure needs this many particular lines.
 constexpr std::size_t needed_pieces_max = 64;
+/// The other passes would spend their whole budget on a longer trial.
+constexpr std::size_t long_trial_steps = 64;
 
 std::optional<read_fault> fault_in(const application& app, const step& line) {
     const auto* const words = std::get_if<fault_step>(&line);
@@ -155,7 +157,7 @@ class trial_cutter {
     /// A trial that is still long may just need some number of calls, with any steps between
     /// them. Faults change how many reach a server, so this starts again from the whole trial.
     void cut_to_count(schedule whole) {
-        if (current().steps.size() <= needed_pieces_max) return;
+        if (current().steps.size() <= long_trial_steps) return;
         whole.deviations.clear();
         std::erase_if(whole.steps,
                       [](const step& it) { return std::holds_alternative<fault_step>(it); });
