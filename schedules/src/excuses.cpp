@@ -42,6 +42,8 @@ constexpr std::array all_excuses{
     excuse_row{excuse::silent_server, "silent-server", "{} did not answer the final read", ""},
     excuse_row{excuse::own_clients, "own-clients",
                "{} was not checked, because written clients may have changed the data", ""},
+    excuse_row{excuse::late_sync, "late-sync",
+               "a fault gave a server more time than `durable: after` does", ""},
     excuse_row{excuse::unproven_call, "unproven-call",
                "{} failed after the faults, but was not shown to work without them", ""},
     excuse_row{excuse::serial_commands, "serial-commands", "the commands on {} ran one at a time",

@@ -74,7 +74,7 @@ std::optional<finding> judge_by_model(const cluster_check& check, const name_map
         return !check.functions.empty() && std::ranges::count(check.functions, it.function) == 0;
     });
     client_history operations = *printed;
-    if (check.weaken) check.weaken(operations, facts.trace);
+    if (check.weaken) check.weaken(operations, facts);
     if (check.adapt) {
         std::vector<time_point> times;
         for (const auto& each : facts.trace.notes<history_line>()) times.push_back(each.at);

@@ -25,7 +25,7 @@ struct cluster_check {
     /// the checker might miss. May be empty.
     std::function<std::optional<finding>(client_history&, std::span<const time_point>)> adapt{};
     /// Before that, takes out what the system does not promise in this trial. May be empty.
-    std::function<void(client_history&, const trace&)> weaken{};
+    std::function<void(client_history&, const evidence&)> weaken{};
 
     [[nodiscard]] bool has_options() const {
         return adapt || weaken || initial || !clients.empty() || !functions.empty();

@@ -80,6 +80,14 @@ class RecentLosses(PartCase):
                 self.account(file, *lines, f"fault {end}", "wait 1950ms", "fault crash db")
                 self.account(file, *lines, f"fault {end}", "wait 3s", "fault crash db", code=1)
 
+    def test_the_time_that_a_break_adds_is_an_excuse(self):
+        file = self.store("durable: after 2s", "env PERIOD=20")
+        for time, is_late in ("1s", False), ("3s", True):
+            lines = "op add 1", "wait 100ms", "fault freeze db", f"wait {time}", "fault crash db"
+            run = "run", file, *(f"--with={it}" for it in lines)
+            self.assertEqual("no-excuse=late-sync" in self.text(*run), is_late)
+            self.report(*run, "--set=no-excuse=late-sync", code=int(is_late))
+
     def test_a_search_knows_those_breaks_too(self):
         file = self.store("durable: after 2s", "faults: crash pause freeze")
         self.report("explore", file, "--trials=30", "--no-shrink")

@@ -176,8 +176,8 @@ void add_leaves(const history_value& value, std::set<history_value>& leaves) {
 /// By client, in the order of its updates: whether each was acknowledged, or its value was read.
 using known_effects = std::map<std::uint32_t, std::deque<bool>>;
 
-known_effects effects_in(const trace& log, const cluster_workload& workload) {
-    const client_history history = split_history(log, workload, SIZE_MAX).earlier;
+known_effects effects_in(live_trial& trial, const cluster_layout& cluster) {
+    const client_history history = split_history(trial, cluster, SIZE_MAX).earlier;
     std::map<history_value, std::set<history_value>> read;  // by key
     for (const client_operation& each : history) {
         if (!is_update(each)) add_leaves(each.result, read[each.key]);
@@ -185,7 +185,7 @@ known_effects effects_in(const trace& log, const cluster_workload& workload) {
     known_effects effects;
     for (const client_operation& each : history) {
         if (is_update(each))
-            effects[workload.client_of(each.process)].push_back(
+            effects[cluster.workload->client_of(each.process)].push_back(
                 workloads::is_acknowledged(each) || read[each.key].contains(each.argument));
     }
     return effects;
@@ -194,7 +194,7 @@ known_effects effects_in(const trace& log, const cluster_workload& workload) {
 /// The waits and calls of the schedule. `needs_effect`: only the updates with a known effect.
 std::vector<step> calls_of(live_trial& trial, const cluster_layout& cluster, bool needs_effect) {
     known_effects effects;
-    if (needs_effect && cluster.workload) effects = effects_in(trial.trace(), *cluster.workload);
+    if (needs_effect && cluster.workload) effects = effects_in(trial, cluster);
     std::vector<step> calls;
     for (const step& each : resources_of(trial, cluster).lab->steps()) {
         if (std::holds_alternative<wait_step>(each)) calls.push_back(each);

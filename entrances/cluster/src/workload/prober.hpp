@@ -21,7 +21,7 @@ namespace partita::detail {
 
 /// The operations of the workload's own clients, up to a line of the history and after it.
 struct split_history {
-    split_history(const trace&, const cluster_workload&, std::size_t earlier_lines);
+    split_history(live_trial&, const cluster_layout&, std::size_t earlier_lines);
 
     client_history earlier;
     client_history finals;

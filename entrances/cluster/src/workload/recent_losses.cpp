@@ -6,6 +6,7 @@
 #include <vector>
 
 #include <partita/checkers/operation_counts.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/trials/printed_history.hpp>
 
 #include "cluster_control.hpp"
@@ -84,9 +85,14 @@ class sync_clock {
 };
 
 /// A power loss may have taken the updates of these times.
-std::vector<time_span> lossy_times_in(const trace& log, duration promise) {
+struct lossy_times {
+    std::vector<time_span> promised;
+    std::vector<time_span> excused;  ///< because a fault may have delayed a sync
+};
+
+lossy_times lossy_times_in(const trace& log, duration promise) {
     std::map<node_id, sync_clock> clocks;
-    std::vector<time_span> times;
+    lossy_times times;
     for (const traced_event& each : log.events()) {
         const node_id node = each.kind == event_kind::fault ? each.subject : each.node;
         if (node == node_id{}) {
@@ -94,8 +100,9 @@ std::vector<time_span> lossy_times_in(const trace& log, duration promise) {
             continue;
         }
         clocks[node].read(log, each, promise);
-        if (each.kind == event_kind::crash)
-            times.insert(times.end(), {{each.at - promise, each.at}, clocks[node].unsynced()});
+        if (each.kind != event_kind::crash) continue;
+        times.promised.push_back({each.at - promise, each.at});
+        times.excused.push_back(clocks[node].unsynced());
     }
     return times;
 }
@@ -103,17 +110,19 @@ std::vector<time_span> lossy_times_in(const trace& log, duration promise) {
 }  // namespace
 
 void allow_recent_losses(client_history& history, const trace& log,
-                         const cluster_workload& workload) {
+                         const cluster_workload& workload, excuse_log& excuses) {
     constexpr std::int64_t first_own_process = 1'000'000;
     if (!workload.loss_time) return;
-    const std::vector<time_span> losses = lossy_times_in(log, *workload.loss_time);
-    if (losses.empty()) return;
+    const lossy_times losses = lossy_times_in(log, *workload.loss_time);
+    if (losses.promised.empty()) return;
     const auto lines = log.notes<history_line>();
     const auto precedes_loss = [&](const client_operation& it) {
-        return std::ranges::any_of(losses, [&](const time_span& span) {
+        const auto overlaps = [&](const time_span& span) {
             return lines.at(it.line - 1).at <= span.end &&
                    (it.response_line == 0 || lines.at(it.response_line - 1).at >= span.begin);
-        });
+        };
+        return std::ranges::any_of(losses.promised, overlaps) ||
+               (std::ranges::any_of(losses.excused, overlaps) && excuses.grant(excuse::late_sync));
     };
     const bool has_unique_values = workload.row().shared_keys != 0 && !workload.row().only_grows;
     // By key and value. Where values are not unique, a read may show any update of its key.
@@ -132,10 +141,11 @@ void allow_recent_losses(client_history& history, const trace& log,
         if (is_update(*each) || each->outcome != response_kind::ok) continue;
         const auto doubt =
             first_doubts.find({each->key, has_unique_values ? each->result : history_value{}});
-        const bool may_be_undone =
-            precedes_loss(*each) || (workload.members.size() > 1 && results.contains(each->key) &&
-                                     lines.at(each->response_line - 1).at >= losses.front().end);
-        if (may_be_undone && doubt != first_doubts.end() && doubt->second < each->responded) {
+        const bool may_be_on_other_replica =
+            workload.members.size() > 1 && results.contains(each->key) &&
+            lines.at(each->response_line - 1).at >= losses.promised.front().end;
+        if (doubt != first_doubts.end() && doubt->second < each->responded &&
+            (may_be_on_other_replica || precedes_loss(*each))) {
             each->outcome = response_kind::fail;
         } else {
             results[each->key].insert(each->result);

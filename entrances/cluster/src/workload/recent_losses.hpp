@@ -1,6 +1,7 @@
 #pragma once
 
 #include <partita/checkers/client_history.hpp>
+#include <partita/schedules/excuse_log.hpp>
 #include <partita/sim/trace.hpp>
 
 #include "cluster_workload.hpp"
@@ -9,6 +10,6 @@ namespace partita::detail {
 
 /// For cluster_workload::loss_time: each update that a power loss may have taken gets an unknown
 /// outcome, and the reads that may have seen it before it was lost no longer count.
-void allow_recent_losses(client_history&, const trace&, const cluster_workload&);
+void allow_recent_losses(client_history&, const trace&, const cluster_workload&, excuse_log&);
 
 }  // namespace partita::detail

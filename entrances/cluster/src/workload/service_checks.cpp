@@ -120,7 +120,7 @@ std::optional<recovery_failure> check_updates(live_trial& trial, const cluster_l
     const cluster_workload& workload = *cluster.workload;
     const workloads::workload& row = workload.row();
     const std::string& function = row.operations.front().function;
-    const split_history history(trial.trace(), workload, earlier_lines);
+    const split_history history(trial, cluster, earlier_lines);
     // The last final call of a lock is such an update.
     if (std::ranges::any_of(row.final_calls(row, {}), workloads::is_update) &&
         !history.finals.empty() && history.finals.back().function == function &&
@@ -164,7 +164,7 @@ std::vector<service> services_of_workload(live_trial& trial, const cluster_layou
                                           std::size_t earlier_lines) {
     const cluster_workload& workload = *cluster.workload;
     const workloads::workload& row = workload.row();
-    const split_history history(trial.trace(), workload, earlier_lines);
+    const split_history history(trial, cluster, earlier_lines);
     const auto store = std::make_shared<function_prober>(trial, cluster, history.earlier);
     // check_updates() has judged that, and has named its excuse.
     const bool may_refuse = row.must_accept != nullptr &&

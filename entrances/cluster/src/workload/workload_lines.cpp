@@ -358,8 +358,11 @@ void add_workload_check(cluster_layout& layout, cluster_workload& workload) {
     if (!written.empty()) workload.process_offset = process_offset;
     own.adapt = adaptation_for(workload);
     if (workload.loss_time)
-        own.weaken = [workload](client_history& history, const trace& log) {
-            allow_recent_losses(history, log, workload);
+        own.weaken = [workload](client_history& history, const evidence& facts) {
+            // The check of the final reads has recorded the same grants in the trial's own log.
+            excuse_log excuses(
+                refused_excuses::parse(facts.settings.value(no_excuse_parameter)).value());
+            allow_recent_losses(history, facts.trace, workload, excuses);
         };
     layout.checks.insert(layout.checks.begin(), std::move(own));
 }

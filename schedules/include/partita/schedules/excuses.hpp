@@ -30,6 +30,7 @@ enum class excuse : std::uint8_t {
     final_refusal,
     silent_server,
     own_clients,
+    late_sync,
     unproven_call,
     serial_commands,
     // Of one trial: existing tests as the workload.
