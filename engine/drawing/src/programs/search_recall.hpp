@@ -40,9 +40,11 @@ class search_recall {
     [[nodiscard]] const search_memory& memory() const { return memory_; }
     /// Adds the trial to a memory, or makes it live again there.
     void add_origin(search_memory&, remembered_trial) const;
-    /// Its fault point counts as tried, so a later search could otherwise hold without a fix.
+    /// Keeps a failing trial. Its fault point counts as tried, so a later search could otherwise
+    /// hold without a fix.
     /// `is_excused`: it is one of the first start, which this search only lists.
     void note_failure(const schedule&, const violation&, bool is_excused);
+    /// Adds the kept failures to a memory.
     void add_failures(search_memory&) const;
 
    private:

@@ -146,15 +146,16 @@ class default_search final : public shape_table {
                                   : share_of(static_cast<part>(index)) * (whole / cost));
         }
         ++weights.front();
-        const std::size_t chosen = recall_ && !recall_->empty() && recall_->is_next_failure()
-                                       ? part_names.size() - 1
-                                       : sample(gen::weighted_index(weights));
+        const bool has_failed = recall_ && !recall_->empty() && recall_->is_next_failure();
+        const std::size_t chosen =
+            has_failed ? part_names.size() - 1 : sample(gen::weighted_index(weights));
         drawn_trial trial = completed(
             sample(rc::gen::exec([this, chosen] { return draw_part(static_cast<part>(chosen)); })));
         trial.shape = chosen;
         // A fault at a call has one turn, and a restart would end the wait that it has caused.
-        trial.is_examinable =
-            !is_of(part::calls, trial) || space_.options.examined_percent.has_value();
+        // An earlier failure must run as it was.
+        trial.is_examinable = !has_failed && (!is_of(part::calls, trial) ||
+                                              space_.options.examined_percent.has_value());
         return trial;
     }
 
