@@ -173,6 +173,9 @@ class recovery {
     /// Returns whether they have succeeded. The clients repeat them.
     bool run_final_calls(const cluster_workload& workload) {
         const node_id host = workload.host.node;
+        // A removal on a broken connection has an unknown outcome, which hides one lost element.
+        if (workload.row().repeats_until_empty && trial_.is_disturbed())
+            request(trial_, {host}, end_adapter{});
         wait(workload.settle_time);
         const std::size_t events_before = trial_.trace().size();
         request(trial_, {host}, start_final_calls{bound_});

@@ -109,6 +109,9 @@ PARTITA_MESSAGE(start_adapters)
 /// setup_done follows when workload::first_read has succeeded, or else job_failure.
 struct start_first_read {};
 PARTITA_MESSAGE(start_first_read)
+/// Ends the adapter of the client that makes the final calls, so that these get a new one.
+struct end_adapter {};
+PARTITA_MESSAGE(end_adapter)
 /// program_exit follows when all final calls have succeeded, or after a final_call_failure.
 struct start_final_calls {
     duration time_max{0};  ///< for the attempts of one call

@@ -101,6 +101,8 @@ bool workload_clients::receive(context& self, const envelope& message) {
         is_watching_ = false;
     } else if (type == message_type_of<start_first_read>) {
         begin_first_read(self);
+    } else if (type == message_type_of<end_adapter>) {
+        restart_adapter(self, clients_[1]);
     } else if (type == message_type_of<start_final_calls>) {
         begin_final_calls(self, content_of<start_final_calls>(message).time_max);
     } else {

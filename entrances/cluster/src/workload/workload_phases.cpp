@@ -110,7 +110,7 @@ void add_workload(application& app, const cluster_workload& workload) {
         app.minor_messages.end(),
         {"start_adapters", "start_ageing_call", "start_first_read", "start_operation",
          "start_final_calls", "start_in_process", "start_probe", "start_recorded_read",
-         "probe_process", "await_watch", "watch_timeout"});
+         "probe_process", "await_watch", "watch_timeout", "end_adapter"});
 }
 
 bool has_same_steps(const cluster_workload& one, const cluster_workload& other) {
