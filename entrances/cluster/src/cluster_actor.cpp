@@ -547,7 +547,7 @@ class cluster_actor final : public operated_actor {
 
     void on_listen(context& self) override {
         state().is_listening = state().has_listened = true;
-        if (host().awaits_connections && !std::exchange(is_listening_, true))
+        if ((host().awaits_connections || host().syncs_late) && !std::exchange(is_listening_, true))
             self.note(server_listens{});
     }
 

@@ -86,6 +86,7 @@ struct cluster_host {
     bool serves_operations = false;   ///< its program is an adapter, or runs the commands
     bool awaits_connections = false;  ///< it is ready when it listens, because it has no probes
     bool may_print_logs = false;      ///< only those of its lines that are events are history
+    bool syncs_late = false;          ///< a server under `durable: after`
     bool runs_tests = false;          ///< a client that may fail during a fault, and runs again
     /// Of such a client, unless its runner is unknown.
     std::shared_ptr<const engine::followed_suite> suite{};

@@ -98,6 +98,22 @@ class RecentLosses(PartCase):
             self.account(file, "fault clock db -1s", "fault end clock db -1s", f"wait {time}",
                          "op add 1", "wait 3s", "fault crash db", code=code)
 
+    def test_each_such_fault_has_its_own_end(self):
+        file = self.store("durable: after 2s", "env PERIOD=20")
+        loss = "wait 40s", "op add 1", "wait 3s", "fault crash db"
+        self.account(file, "fault clock db x0.5", "fault clock db +1s", "fault end clock db +1s",
+                     *loss)
+        self.account(file, "fault freeze_child db", "fault kill db", "fault restart db", *loss,
+                     code=1)
+
+    def test_a_recovery_does_not_count_even_with_a_ready_line(self):
+        file = self.store("durable: after 2s", "env PERIOD=20")
+        write("store.py", "import socket, time; time.sleep(3 * bool(open('log', 'a').tell()))\n"
+                          "listener = socket.create_server(('', 8))\n" + STORE)
+        for time, code in ("4s", 0), ("6s", 1):
+            self.account(file, "op add 1", "wait 100ms", "fault kill db", "fault restart db",
+                         f"wait {time}", "fault crash db", code=code)
+
     def test_a_read_counts_unless_it_shows_an_update_that_may_be_lost(self):
         file = self.cluster("node a: sleep infinity", "node b: sleep infinity", "workload: kv",
                             "durable: after 2s", "op put: sh -c 'echo ${value} > ${key}'",
@@ -122,6 +138,29 @@ class RecentLosses(PartCase):
     def test_a_bad_time_is_refused(self):
         for words in "after", "after 0s", "after 2h", "2s":
             self.text("run", self.store(f"durable: {words}"), code=2)
+
+
+class KeptConnections(PartCase):
+    def test_a_broken_one_does_not_hide_the_loss_of_one_element_of_a_queue(self):
+        write("store.py", """import json, socket
+queue, server = [], socket.create_server(('', 7))
+while link := server.accept()[0].makefile('rw'):
+    for call in map(json.loads, iter(link.readline, '')):
+        value = queue.append(call['value']) if call['f'] == 'enqueue' else queue and queue.pop(0)
+        print(json.dumps({'value': value or None}), file=link, flush=True)
+""")
+        write("adapter.py", """import socket, sys
+link = socket.create_connection(('db', 7))
+for line in sys.stdin:
+    link.send(line.encode())
+    print(link.recv(999).decode().strip() or '{"error": "closed"}', flush=True)
+""")
+        file = self.cluster("node db: /usr/bin/python3 -S store.py", "workload: queue",
+                            "adapter: /usr/bin/python3 -S adapter.py")
+        self.account(file, "op enqueue 1", "wait 1s", "fault freeze db")
+        steps = (f"--with={it}" for it in ("op enqueue 1", "wait 1s", "fault kill db"))
+        self.assertEqual(self.report("run", file, *steps, code=1)["violation"]["property"],
+                         "history")
 
 
 class Ages(PartCase):

@@ -56,7 +56,7 @@ class sync_clock {
         // A server may answer calls while it shuts down.
         if (note_in<program_killed>(log, event)) unsynced_.end = event.at;
         if (event.kind == event_kind::restart) unsynced_ = {event.at, event.at};
-        read_hindrance(event, verb);
+        read_hindrance(event, verb, starts && !listens);
     }
 
     /// The time of the updates that it may have taken, and need not have synced.
@@ -68,15 +68,24 @@ class sync_clock {
     static constexpr duration writeback_time = 30s;
 
     /// These faults can delay a sync while the server goes on.
-    void read_hindrance(const traced_event& event, std::string_view verb) {
-        const bool lasts = hindered_until_ == time_point::max();
-        if (lasts ? is_among(verb, {"end clock", "end freeze_child", "resolve_all"})
-                  : event.kind == event_kind::disk_fault || is_among(verb, {"stall", "kill_child"}))
+    void read_hindrance(const traced_event& event, std::string_view verb, bool starts) {
+        if (verb == "clock") ++wrong_clocks_;
+        if (verb == "end clock" && wrong_clocks_ != 0) --wrong_clocks_;
+        if (verb == "resolve_all") wrong_clocks_ = 0;
+        if (verb == "freeze_child") has_frozen_child_ = true;
+        if (starts || is_among(verb, {"end freeze_child", "resolve_all"}))
+            has_frozen_child_ = false;
+        if (wrong_clocks_ != 0 || has_frozen_child_) {
+            hindered_until_ = time_point::max();
+        } else if (hindered_until_ == time_point::max() || event.kind == event_kind::disk_fault ||
+                   is_among(verb, {"stall", "kill_child"})) {
             hindered_until_ = event.at + writeback_time;
-        if (is_among(verb, {"clock", "freeze_child"})) hindered_until_ = time_point::max();
+        }
     }
 
     std::set<halt> halts_;
+    std::size_t wrong_clocks_ = 0;
+    bool has_frozen_child_ = false;
     bool has_listened_ = false;
     bool is_recovering_ = false;
     time_point last_break_{};

@@ -509,8 +509,9 @@ result<void> finish_workload(layout_builder& builder) {
         builder.layout.faults.kinds = "usual,clock=0";
     add_workload_check(builder.layout, draft.workload);
     for (cluster_host& each : builder.layout.hosts) {
-        each.awaits_connections =
-            each.role == host_role::server && !each.serves_operations && each.probes.empty();
+        const bool is_server = each.role == host_role::server && !each.serves_operations;
+        each.awaits_connections = is_server && each.probes.empty();
+        each.syncs_late = is_server && draft.workload.loss_time;
     }
     builder.layout.workload = std::make_shared<cluster_workload>(std::move(draft.workload));
     return {};
