@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <string_view>
 #include <vector>
 
 #include <partita/checkers/operation_counts.hpp>
@@ -56,7 +57,7 @@ class sync_clock {
         // A server may answer calls while it shuts down.
         if (note_in<program_killed>(log, event)) unsynced_.end = event.at;
         if (event.kind == event_kind::restart) unsynced_ = {event.at, event.at};
-        read_hindrance(event, verb, starts && !listens);
+        read_hindrance(log, event, verb, starts && !listens);
     }
 
     /// The time of the updates that it may have taken, and need not have synced.
@@ -68,14 +69,16 @@ class sync_clock {
     static constexpr duration writeback_time = 30s;
 
     /// These faults can delay a sync while the server goes on.
-    void read_hindrance(const traced_event& event, std::string_view verb, bool starts) {
-        if (verb == "clock") ++wrong_clocks_;
-        if (verb == "end clock" && wrong_clocks_ != 0) --wrong_clocks_;
-        if (verb == "resolve_all") wrong_clocks_ = 0;
+    void read_hindrance(const trace& log, const traced_event& event, std::string_view verb,
+                        bool starts) {
+        const auto shift = [&] { return log.text(event).substr(log.text(event).rfind(' ')); };
+        if (verb == "clock") clock_shifts_.insert(shift());
+        if (verb == "end clock") (void)clock_shifts_.extract(shift());
+        if (verb == "resolve_all") clock_shifts_.clear();
         if (verb == "freeze_child") has_frozen_child_ = true;
         if (starts || is_among(verb, {"end freeze_child", "resolve_all"}))
             has_frozen_child_ = false;
-        if (wrong_clocks_ != 0 || has_frozen_child_) {
+        if (!clock_shifts_.empty() || has_frozen_child_) {
             hindered_until_ = time_point::max();
         } else if (hindered_until_ == time_point::max() || event.kind == event_kind::disk_fault ||
                    is_among(verb, {"stall", "kill_child"})) {
@@ -84,7 +87,7 @@ class sync_clock {
     }
 
     std::set<halt> halts_;
-    std::size_t wrong_clocks_ = 0;
+    std::multiset<std::string_view> clock_shifts_;  // of the faults that have not ended
     bool has_frozen_child_ = false;
     bool has_listened_ = false;
     bool is_recovering_ = false;
