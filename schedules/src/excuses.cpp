@@ -39,6 +39,8 @@ constexpr std::array all_excuses{
     excuse_row{excuse::adapter_restart, "adapter-restart",
                "Partita restarted a client's adapter for the final calls", ""},
     excuse_row{excuse::final_refusal, "final-refusal", "each attempt of the final {} failed", ""},
+    excuse_row{excuse::unknown_removal, "unknown-removal",
+               "a final `dequeue` had an unknown outcome, which can hide a lost element", ""},
     excuse_row{excuse::silent_server, "silent-server", "{} did not answer the final read", ""},
     excuse_row{excuse::own_clients, "own-clients",
                "{} was not checked, because written clients may have changed the data", ""},

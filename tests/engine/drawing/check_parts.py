@@ -102,7 +102,7 @@ class RecentLosses(PartCase):
         file = self.store("durable: after 2s", "env PERIOD=20")
         loss = "wait 40s", "op add 1", "wait 3s", "fault crash db"
         self.account(file, "fault clock db x0.5", "fault clock db +1s", "fault end clock db +1s",
-                     *loss)
+                     "fault end clock db +1s", *loss)
         self.account(file, "fault freeze_child db", "fault kill db", "fault restart db", *loss,
                      code=1)
 
@@ -158,9 +158,10 @@ for line in sys.stdin:
         file = self.cluster("node db: /usr/bin/python3 -S store.py", "workload: queue",
                             "adapter: /usr/bin/python3 -S adapter.py")
         self.account(file, "op enqueue 1", "wait 1s", "fault freeze db")
-        steps = (f"--with={it}" for it in ("op enqueue 1", "wait 1s", "fault kill db"))
-        self.assertEqual(self.report("run", file, *steps, code=1)["violation"]["property"],
-                         "history")
+        run = "run", file, "--with=op enqueue 1", "--with=wait 1s", "--with=fault kill db"
+        self.assertEqual(self.report(*run, code=1)["violation"]["property"], "history")
+        self.assertIn("unknown-removal", self.text(*run, "--set=no-excuse=adapter-restart"))
+        self.report(*run, "--set=no-excuse=adapter-restart,unknown-removal", code=1)
 
 
 class Ages(PartCase):

@@ -377,6 +377,9 @@ void workload_clients::complete(context& self, client& caller, const operation_a
     response_kind outcome = answer.outcome;
     if (outcome == response_kind::unknown && !workloads::is_update(request))
         outcome = response_kind::fail;
+    if (outcome == response_kind::unknown && final_ && !is_probing_ &&
+        workload_.row().repeats_until_empty && !resources_.excuses.grant(excuse::unknown_removal))
+        outcome = response_kind::fail;
     const workloads::ended_call result{.request = request,
                                        .outcome = outcome,
                                        .value = workloads::result_of(request, answer.value),

@@ -28,6 +28,7 @@ enum class excuse : std::uint8_t {
     adapter_timeout,
     adapter_restart,
     final_refusal,
+    unknown_removal,
     silent_server,
     own_clients,
     late_sync,
