@@ -32,8 +32,10 @@ class Contestant:
         return subprocess.run([self.program_for(bug), *arguments], cwd=folder_of(bug.subject),
                               stdin=subprocess.DEVNULL, capture_output=True, text=True)
 
-    def run(self, bug: Bug, schedule: str, *options: str) -> "subprocess.CompletedProcess[str]":
-        with tempfile.NamedTemporaryFile("w", suffix=".schedule") as file:
+    def run(self, bug: Bug, schedule: str, *options: str,
+            folder: Path | None = None) -> "subprocess.CompletedProcess[str]":
+        """The paths in a stored schedule start at the folder of its corpus."""
+        with tempfile.NamedTemporaryFile("w", suffix=".schedule", dir=folder) as file:
             file.write(schedule.replace("cluster=../", "cluster="))
             file.flush()
             return self.call(bug, "run", file.name, "--watchdog", "1m", *options)
@@ -80,7 +82,7 @@ def judge(search: Search, report: dict[str, Any], cost: float, corpus: Path) -> 
     entry = contestant.call(bug, "corpus", "show", report["counterexamples"][0], "--json",
                             "--corpus", str(corpus))
     schedule = json.dumps(json.loads(entry.stdout)["schedule"])
-    control = contestant.run(bug, bug.switched_off(schedule)).returncode
+    control = contestant.run(bug, bug.switched_off(schedule), folder=corpus.parent).returncode
     return Result(OUTCOMES.get(control, "error"), *figures,
                   "{property}: {kind}: {explanation}".format(**report["violation"]), schedule)
 
