@@ -33,6 +33,8 @@ enum class loop_kind : std::uint8_t {
     unpaused,  ///< does nothing, so that a finite loop takes no time, as on a faster computer
     timed,     ///< lets the next clock read show that time has passed, for a calibration
     outlasts,  ///< pauses a loop that the watchdog has not seen end by itself
+    /// Pauses it only while another thread is held up. Where work takes time, it precedes `works`.
+    awaits_stall,
 };
 
 /// The general registers and the instruction pointer, in the order of ucontext_t.

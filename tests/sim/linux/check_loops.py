@@ -148,6 +148,21 @@ class Computations(LoopCase):
         self.build(IMPATIENT.replace("+= 1", "+= 1000") % "1000000")
         self.trial(f"--set=loop-sites={site}/working", "--set=work-time=on", "--set=recovers=10s")
 
+    def test_a_wait_for_a_stalled_thread_does_not_slow_later_work_in_the_same_code(self):
+        self.build("""void* end(void* it) { usleep(1); stop = 1; return it; }
+                      void* idle(void* it) { sleep(1000); return it; }
+                      int main(void) {
+                          start(idle, 0), usleep(100), start(end, 0), usleep(100);
+                          compute((void*)(%s));
+                          stop = 0;
+                          const long begin = milliseconds();
+                          compute((void*)5000);
+                          return milliseconds() - begin > 100;
+                      }""" % ENDLESS_ROUNDS)
+        text = self.trial("--set=work-time=on",
+                          "--with=stall program thread 3 at clock_nanosleep #1 for 50ms")
+        self.assertNotIn("not met", text)
+
     def test_an_endless_computation_is_a_hang(self):
         self.build("int main(void) { milliseconds(); compute((void*)(%s)); }" % ENDLESS_ROUNDS)
         self.assertRegex(self.trial("--watchdog=2s", code=1), r"kind: hang .* in compute")

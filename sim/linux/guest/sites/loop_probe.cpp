@@ -111,13 +111,18 @@ bool may_await_compiler(long address) {
 /// nothing if the loop gets more time, or if no site would help.
 std::optional<loop_kind> site_for_work(const protocol::code_point& point, long address,
                                        bool can_pause) {
-    const bool is_new = point.loop_level == 0;
+    const bool is_new = point.loop_level == 0 || point.loop == loop_kind::awaits_stall;
     const bool is_long = probe.silent_ticks >=
                          (is_new && may_await_compiler(address) ? long_probe_ticks : working_ticks);
     if (!is_new && point.loop == loop_kind::waits)
         return is_overdue() && can_pause ? std::optional(loop_kind::waits) : std::nullopt;
     if (point.loop == loop_kind::outlasts)
         return is_long && can_pause ? std::optional(loop_kind::outlasts) : std::nullopt;
+    // Such a loop probably waits for that thread. Its instructions may also serve ordinary work,
+    // as in a runtime, and the other kinds would slow that down until the trial fails.
+    if (is_new && machine().has_work_time && has_held_sibling(this_thread()) &&
+        ((is_long && can_pause) || is_overdue()))
+        return loop_kind::awaits_stall;
     if (!is_overdue())
         return is_new && is_long && can_pause ? std::optional(loop_kind::works) : std::nullopt;
     // Only clock reads and pauses count as processor time. A program that has measured how long

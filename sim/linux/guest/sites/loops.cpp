@@ -145,6 +145,12 @@ bool may_be_released(const thread& self, bool has_changed_memory) {
     return false;
 }
 
+bool has_held_sibling(const thread& self) {
+    return std::ranges::any_of(self.owner->threads, [&](const thread* other) {
+        return other != &self && other->held_until > now();
+    });
+}
+
 bool spares(const protocol::code_point& point, const thread& visitor) {
     return visitor.number < point.loop_first_thread && point.loop != protocol::loop_kind::timed &&
            point.loop != protocol::loop_kind::unpaused;
@@ -157,6 +163,8 @@ spin_outcome visit_loop(thread& self, const protocol::code_point& point,
     const int scale = bits_per_level * (point.loop_level - 1);
     spin_state& spin = self.spin;
     if (spares(point, self)) return spin_outcome::rests;
+    const bool awaits_stall = point.loop == protocol::loop_kind::awaits_stall;
+    if (awaits_stall && !has_held_sibling(self)) return spin_outcome::rests;
     if (point.loop == protocol::loop_kind::timed) {
         time_work(self, context);
         return spin_outcome::rests;
@@ -184,7 +192,7 @@ spin_outcome visit_loop(thread& self, const protocol::code_point& point,
     if (spin.since == never) spin.since = now();
     spin.changes_seen = loops_so_far->memory_changes;
     const bool has_patience = now() - spin.since <= first_patience << scale;
-    if (point.loop == protocol::loop_kind::works ||
+    if (awaits_stall || point.loop == protocol::loop_kind::works ||
         (has_patience && may_be_released(self, false))) {
         if (point.loop != protocol::loop_kind::waits) pause_work(self, point, context);
         spin.turn.is_active = point.loop == protocol::loop_kind::waits &&

@@ -34,6 +34,8 @@ std::uint64_t state_of(const ucontext_t&);
 /// Whether anything could still change the memory that the thread reads. `has_changed_memory`:
 /// the thread may have done so itself, without count_memory_change().
 bool may_be_released(const thread&, bool has_changed_memory);
+/// Whether a stall or a slow disk holds up another thread of its process.
+bool has_held_sibling(const thread&);
 
 // ---- finding a loop; see loop_probe.cpp ----
 

@@ -18,8 +18,8 @@ namespace {
 constexpr std::string_view counting_mark = "/counting";
 constexpr std::string_view first_thread_mark = "/from-thread-";
 /// By protocol::loop_kind.
-constexpr std::array<std::string_view, 5> loop_kind_marks{"", "/working", "/unpaused", "/timed",
-                                                          "/long"};
+constexpr std::array<std::string_view, 6> loop_kind_marks{"",       "/working", "/unpaused",
+                                                          "/timed", "/long",    "/in-stall"};
 
 std::string frame_text(const stack_frame& frame) {
     const std::string& name = frame.function.empty() ? frame.file : frame.function;
