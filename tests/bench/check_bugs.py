@@ -45,7 +45,8 @@ class Figures(unittest.TestCase):
         def outcome(cost, control):
             contestant = mock.Mock()
             contestant.call.return_value.stdout = json.dumps({"schedule": {"MUTANTS": "lost"}})
-            contestant.run = lambda _, text: mock.Mock(returncode=1 if "lost" in text else control)
+            contestant.run = lambda _, text, folder: mock.Mock(
+                returncode=1 if "lost" in text else control)
             report = {"verdict": "violated", "trials": 1, "inconclusive": 0, "tested": {"work": 1},
                       "counterexamples": ["a"],
                       "violation": dict.fromkeys(["property", "kind", "explanation"], "")}
