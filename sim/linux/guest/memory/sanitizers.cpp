@@ -33,6 +33,8 @@ bool is_named_in(const sanitizer& runtime, std::string_view text) {
 }
 
 const sanitizer* sanitizer_by_name(std::string_view text) {
+    // Each start of a program comes here, and one search of its symbols is cheaper than eight.
+    if (text.find("san") == text.npos) return nullptr;
     for (const sanitizer& each : known_sanitizers) {
         if (is_named_in(each, text)) return &each;
     }
