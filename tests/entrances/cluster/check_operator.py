@@ -196,6 +196,13 @@ class Upgrades(OperatorCase):
         self.assert_violates(report, "recovers", "server is not ready")
         self.assertIn("a was not ready after its upgrade", report["violation"]["explanation"])
 
+    def test_a_change_does_not_hide_another_node_that_never_recovers(self):
+        file = self.cluster("node a: sh -c 'rm -f up; mkdir once && touch up; sleep 9999'",
+                            "ready a: test -e up", "node b: sleep 9999", "upgrade b: sleep 8888",
+                            "recovers: 20s")
+        report = self.steps(file, "fault kill a", "fault restart a", "wait 1s", "upgrade b", code=1)
+        self.assert_violates(report, "recovers", "server is not ready")
+
     def test_it_waits_for_another_node_that_recovers_but_not_for_a_fault(self):
         file = self.cluster("node a: sh -c 'rm -f up; sleep 5; touch up; sleep 9999'",
                             "ready a: test -e up", "node b: sleep 9999", "upgrade b: sleep 8888")
