@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 
+#include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
@@ -60,10 +61,15 @@ result<void> set_call_option(call& target, const std::string& name, const std::s
         const auto size = parse_number<std::uint64_t>(value, 0, size_max);
         if (!size) return refuse("a number of bytes from 0 to " + std::to_string(size_max));
         target.size = *size;
+    } else if (name == "within") {
+        const auto time = parse_duration(value);
+        if (!time || *time <= duration{0} || *time > within_max)
+            return refuse("a duration of more than 0, and at most " + to_text(within_max));
+        target.within = *time;
     } else if (name == "server" && !value.empty()) {
         target.server = value;
     } else {
-        return refuse("client=N, server=NAME, size=BYTES or process=N");
+        return refuse("client=N, server=NAME, size=BYTES, process=N or within=DURATION");
     }
     return {};
 }
@@ -129,6 +135,7 @@ command command_of(const call& request) {
     if (!request.server.empty()) words.push_back("server=" + request.server);
     if (request.size != 0) words.push_back("size=" + std::to_string(request.size));
     if (request.process != 1) words.push_back("process=" + std::to_string(request.process));
+    if (request.within != duration{0}) words.push_back("within=" + to_text(request.within));
     return {.node = {}, .name = call_command, .arguments = std::move(words)};
 }
 

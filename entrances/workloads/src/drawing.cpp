@@ -293,10 +293,14 @@ std::vector<timed_command> any_bursts(const repertoire& offer, const std::vector
     steps.vary_targets(shares_keys ? 0 : draw_single_keys_percent(offer));
     steps.limit_keys(*weighted({{2, 1}, {2, 2}, {1, 4}, {1, UINT64_MAX}}));
     std::vector<std::tuple<duration, std::uint32_t, const work_burst*>> starts;
+    const auto is_awaited = [](const work_burst& it) { return it.within != 0s; };
+    // No call to a faulty server must keep that client waiting.
+    const std::uint32_t awaited_client = clients.back();
+    if (clients.size() > 1 && std::ranges::any_of(bursts, is_awaited)) clients.pop_back();
     for (const work_burst& each : bursts) {
         gen::shuffle(clients);
-        std::vector<std::uint32_t> own = clients;
-        if (each.has_few_clients)
+        std::vector<std::uint32_t> own = is_awaited(each) ? std::vector{awaited_client} : clients;
+        if (each.has_few_clients && !is_awaited(each))
             std::erase_if(own, [&](std::uint32_t it) {
                 return it > std::max<std::uint64_t>(servers, offer.processes);
             });
@@ -320,14 +324,25 @@ std::vector<timed_command> any_bursts(const repertoire& offer, const std::vector
         if (request.operation->is_update)
             request.size =
                 *from_to(0, std::min(offer.size_max, burst->size_max.value_or(size_max)));
-        const std::uint64_t server =
-            only_server(offer, *burst)
-                .value_or(keeps_server ? (client - 1) % servers : *gen::below(servers));
-        if (offer.servers.empty() ? !burst->avoided.empty()
-                                  : std::ranges::count(burst->avoided, offer.servers[server]) != 0)
-            continue;
-        // The first read comes twice, because it may meet a broken connection.
-        if (reads_back) steps.read_back(std::max<std::size_t>(reads[{burst, server}]++, 1) - 1);
+        std::uint64_t server = 0;
+        if (is_awaited(*burst)) {
+            constexpr int later_calls_share = 4;
+            const std::size_t rank = reads[{burst, 0}]++;
+            request.within = std::chrono::ceil<std::chrono::milliseconds>(
+                std::min(burst->within, within_max) / (rank == 0 ? 1 : later_calls_share));
+            if (reads_back) steps.read_back(rank);
+            if (reads_back && rank >= servers && offer.workload->shared_keys == 0) continue;
+            if (reads_back && servers > 1) request.server = offer.servers[calls.size() % servers];
+        } else {
+            server = only_server(offer, *burst)
+                         .value_or(keeps_server ? (client - 1) % servers : *gen::below(servers));
+            if (offer.servers.empty()
+                    ? !burst->avoided.empty()
+                    : std::ranges::count(burst->avoided, offer.servers[server]) != 0)
+                continue;
+            // The first read comes twice, because it may meet a broken connection.
+            if (reads_back) steps.read_back(std::max<std::size_t>(reads[{burst, server}]++, 1) - 1);
+        }
         steps.add(std::move(request), server, 0ms);
         calls.push_back({time, std::get<command>(steps.take().front())});
     }

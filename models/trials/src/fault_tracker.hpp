@@ -26,11 +26,13 @@ class fault_tracker {
             const bool is_partition = !each.arguments.groups.empty();
             const std::vector<node_id> named = is_partition ? each.faulty() : each.nodes();
             for (const node_id id : named.empty() ? all : named) faults.nodes.insert(id);
+            if (is_partition) faults.out.insert(named.begin(), named.end());
         }
         for (const node_id id : all) {
             if (nodes.find(id) == nullptr || nodes.is_paused(id) ||
                 injector.programs().is_ended_or_frozen(id)) {
                 faults.nodes.insert(id);
+                faults.out.insert(id);
                 faults.has_only_errors = false;
             }
         }

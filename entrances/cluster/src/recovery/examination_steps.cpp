@@ -1,6 +1,7 @@
 #include "examination_steps.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <set>
 
 #include <partita/trials/supervision.hpp>
@@ -37,6 +38,13 @@ class server_reader {
           calls_(calls_so_far(trial, workload_)),
           prober_(trial, cluster) {}
 
+    /// Reads only what the latest updates have written, so that the cost does not grow.
+    void forget_old_calls() {
+        constexpr std::ptrdiff_t updates_max = 12;
+        std::erase_if(calls_, std::not_fn(workloads::is_update));
+        calls_.erase(calls_.begin(), calls_.end() - std::min(std::ssize(calls_), updates_max));
+    }
+
     /// The servers need not answer, so only the consistency level judges these reads.
     [[nodiscard]] bool read_during_fault() {
         await_clients();
@@ -53,11 +61,12 @@ class server_reader {
         const auto read = [&]() -> std::optional<recovery_failure> {
             await_clients();
             if (!read_for(bound)) {
-                return recovery_failure{unserved_final_client,
-                                        "no server answered the step `reads` within " +
-                                            time_in_words(bound) +
-                                            " without a fault; for the last " + last_error_,
-                                        trial_.is_disturbed()};
+                return recovery_failure{
+                    unserved_final_client,
+                    std::string("no server answered the step `") +
+                        (shared_.is_verifying ? verify_command : reads_command) + "` within " +
+                        time_in_words(bound) + " without a fault; for the last " + last_error_,
+                    trial_.is_disturbed()};
             }
             has_promises_held = check_early_reads(trial_, cluster_, answers_);
             return std::nullopt;
@@ -99,7 +108,7 @@ class server_reader {
 
     void await_clients() {
         trial_.take("wait 1ms");  // lets the last step reach its machine
-        const duration time_max = (workload_.timeout + 1s) * (std::ssize(calls_) + 1);
+        const duration time_max = (workload_.timeout + 1s) * (call_count_ + 1);
         if (!trial_.control()->run_until([this] { return !shared_.has_open_calls(); }, time_max))
             throw bound_reached{"the clients of the workload did not end their operations"};
     }
@@ -122,7 +131,7 @@ class server_reader {
                 break;
             own.push_back(std::move(*answer.operation));
             answered_reads_ = std::max(answered_reads_, index + 1);
-            shared_.examined.insert(answerer);
+            if (!shared_.is_verifying) shared_.examined.insert(answerer);
             if (index + 1 == reads_.size()) complete_.insert(answerer);
         }
         if (!own.empty()) answers_.push_back(std::move(own));
@@ -133,6 +142,7 @@ class server_reader {
     const cluster_workload& workload_;
     supervised_resources& shared_;
     std::vector<workloads::call> calls_;
+    std::ptrdiff_t call_count_ = std::ssize(calls_);
     prober prober_;
     std::vector<workloads::call> reads_;
     std::size_t answered_reads_ = 0;  // by any server, from the first on
@@ -150,6 +160,23 @@ void read_everywhere(live_trial& trial, const cluster_layout& cluster) {
             ? reader.read_during_fault()
             : reader.read_after_recovery(*recovery_bound(shared.parameters->value("recovers")));
     if (!goes_on) throw steps_ended{};
+}
+
+/// A later fault could repair a replica that differs, or restart a server that is stuck.
+void verify(live_trial& trial, const cluster_layout& cluster) {
+    supervised_resources& shared = resources_of(trial, cluster);
+    if (shared.faults().has_lasting || trial.control()->last_fault() > trial.control()->now())
+        return;
+    server_reader reader(trial, cluster);
+    reader.forget_old_calls();
+    shared.is_verifying = true;
+    trial.control()->allow_deviations(false);
+    if (!reader.read_after_recovery(*recovery_bound(shared.parameters->value("recovers")))) {
+        begin_examination(trial, cluster);
+        throw steps_ended{};
+    }
+    shared.is_verifying = false;
+    trial.control()->allow_deviations(true);
 }
 
 }  // namespace
@@ -170,8 +197,12 @@ void add_examination_steps(application& app, const std::shared_ptr<const cluster
     };
     add(examine_command, "from here on, no deviation fires and availability is not required",
         begin_examination);
-    if (file->usual_layout().workload)
-        add(reads_command, "reads all data from each server that has no fault", read_everywhere);
+    if (!file->usual_layout().workload) return;
+    add(reads_command, "reads all data from each server that has no fault", read_everywhere);
+    // Servers need not agree while those clients write.
+    if (file->usual_layout().workload->has_other_clients) return;
+    add(verify_command,
+        "unless a fault lasts, the servers must recover and have the latest updates", verify);
 }
 
 }  // namespace partita::detail

@@ -100,7 +100,7 @@ class recovery {
 
     bool run_for(const std::function<std::optional<recovery_failure>()>& work) {
         run_watched([&] {
-            trial_.settle();  // waits for delayed packets
+            if (!shared_.is_verifying) trial_.settle();  // waits for delayed packets
             if (!wait_for_operations() || !wait_for_healthy_servers()) return;
             if (const auto failure = work()) (void)give_up(cluster_.workload->host.node, *failure);
         });

@@ -188,6 +188,15 @@ known_effects effects_in(live_trial& trial, const cluster_layout& cluster) {
             effects[cluster.workload->client_of(each.process)].push_back(
                 workloads::is_acknowledged(each) || read[each.key].contains(each.argument));
     }
+    // All attempts of a call belong to one step.
+    const auto repeats = trial.trace().notes<repeated_update>();
+    for (auto it = repeats.rbegin(); it != repeats.rend(); ++it) {
+        std::deque<bool>& own = effects[it->value.client];
+        const std::size_t index = it->value.index;
+        if (index >= own.size()) continue;
+        own[index - 1] = own[index - 1] || own[index];
+        own.erase(own.begin() + static_cast<std::ptrdiff_t>(index));
+    }
     return effects;
 }
 

@@ -90,6 +90,21 @@ struct start_in_process {
     std::uint32_t process = 0;
 };
 PARTITA_MESSAGE(start_in_process, call, process)
+/// The same for a call with `within=`. Its sender gets call_over, unless that time has passed.
+struct start_awaited_call {
+    start_operation call;
+    std::uint32_t process = 0;
+    duration within{0};
+};
+PARTITA_MESSAGE(start_awaited_call, call, process, within)
+struct call_over {};
+PARTITA_MESSAGE(call_over)
+/// A note: this update of the client, counted from 0, is a further attempt of the one before it.
+struct repeated_update {
+    std::uint32_t client = 0;
+    std::uint64_t index = 0;
+};
+PARTITA_MESSAGE(repeated_update, client, index)
 [[nodiscard]] inline start_operation message_for(const workloads::call& request) {
     return {request.operation->function, request.arguments, request.client, request.server,
             request.size};

@@ -7,6 +7,8 @@
 #include <partita/text/number.hpp>
 #include <partita/workloads/drawing.hpp>
 
+#include "awaited_call.hpp"
+
 namespace partita::detail {
 
 bool outage_watch::is_minority(const current_faults& faults) const {
@@ -39,6 +41,7 @@ std::optional<std::string> outage_watch::count(const ended_update& update,
     for (const std::size_t index : workloads::unique_arguments(request)) {
         const auto value =
             parse_number<std::uint64_t>(request.arguments[index], 0, skipped_value_max);
+        if (request.within != duration{0} && value > repeated_values_min) continue;
         last_unique_ = std::max(last_unique_, value.value_or(0));
     }
     if (!update.error) last_success_ = std::max(last_success_, update.begin);

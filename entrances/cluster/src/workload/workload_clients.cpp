@@ -56,6 +56,14 @@ bool workload_clients::receive(context& self, const envelope& message) {
         workloads::call request = call_for(workload_, content.call);
         request.process = content.process;
         add(self, std::move(request));
+    } else if (type == message_type_of<start_awaited_call>) {
+        const auto content = content_of<start_awaited_call>(message);
+        workloads::call request = call_for(workload_, content.call);
+        request.process = content.process;
+        request.within = content.within;
+        clients_[request.client].awaited.push_back(
+            {message.source, self.now(), self.now() + content.within});
+        add(self, std::move(request));
     } else if (type == message_type_of<start_ageing_call>) {
         const start_operation call = content_of<start_ageing_call>(message).call;
         resources_.has_open_calls = [this] { return is_busy(); };
@@ -155,7 +163,8 @@ void workload_clients::continue_watch(context& self) {
     };
     if ((is_stopped_ || watch_.knows_enough(faults)) && std::exchange(is_watch_awaited_, false))
         self.note(watch_end{});
-    if (!is_stopped_ && watch_.is_call_due(faults, self.now()) && is_idle(outage_watch::client)) {
+    if (!is_stopped_ && !resources_.is_verifying && watch_.is_call_due(faults, self.now()) &&
+        is_idle(outage_watch::client)) {
         for (workloads::call& each : watch_.next_calls()) {
             if (each.client != outage_watch::client && !is_idle(each.client)) continue;
             self.note(watch_call{message_for(each)});
@@ -206,6 +215,11 @@ void workload_clients::begin_next(context& self, client& caller) {
     workloads::call request = std::move(caller.waiting.front());
     caller.waiting.pop_front();
     if (final_) request.server = workload_.servers[final_->server].name;
+    if (request.within != duration{0}) {
+        request.server = healthy_server(
+            workload_.servers, request.server.empty() ? caller.last_server : request.server,
+            caller.awaited.front().errors > 1, resources_.faults());
+    }
     request.server = present_server(workload_.servers, request.server, resources_.absent).name;
     const std::uint64_t serial = ++serials_;
     const bool is_command = workload_.commands.contains(request.operation->function);
@@ -219,7 +233,18 @@ void workload_clients::begin_next(context& self, client& caller) {
     }
     if (!is_probing_ || is_probe_recorded_)
         record_event(self, workloads::invocation_line(caller.open->request, process_of(caller)));
-    hand_over(self, caller);
+    if (caller.open->request.within == duration{0} || !is_hopeless(caller, self.now()))
+        return hand_over(self, caller);
+    caller.open->is_sent = false;
+    complete(self, caller,
+             error_answer("it was not sent, because no success was likely in its time",
+                          response_kind::fail));
+}
+
+bool workload_clients::is_hopeless(const client& caller, time_point now) const {
+    const current_faults faults = resources_.faults();
+    return now >= caller.awaited.front().deadline || are_most_out(workload_.servers, faults) ||
+           (!faults.out.empty() && caller.given_up > faults.last_change);
 }
 
 /// A job may print and exit before its start returns, and so complete the call.
@@ -404,12 +429,17 @@ void workload_clients::complete(context& self, client& caller, const operation_a
             operation_error{"`" + call_text(request) + "`: " + answer.reason, is_silent_adapter});
     }
     self.cancel(caller.open->timer);
+    const bool was_sent = caller.open->is_sent;
     const workloads::call ended = std::exchange(caller.open, std::nullopt)->request;
     caller.late_timeouts = 0;
     // Even a pause of 0 lets an adapter finish first, in case it exits or prints a second line.
     caller.is_pausing = true;
-    const duration pause =
-        final_ ? continue_final_calls(self, caller, ended, answer, result.value) : duration{0};
+    duration pause{0};
+    if (ended.within != duration{0}) {
+        pause = continue_awaited_call(self, caller, ended, outcome == response_kind::ok, was_sent);
+    } else if (final_) {
+        pause = continue_final_calls(self, caller, ended, answer, result.value);
+    }
     self.send_after(pause, next_operation{ended.client});
 }
 
@@ -421,8 +451,9 @@ void workload_clients::record_end(context& self, client& caller,
         self, workloads::response_line(request, process_of(caller), result.outcome, result.value));
     if (result.outcome == response_kind::unknown) ++caller.unknown_outcomes;
     if (is_ok && workloads::is_update(request)) resources_.has_acknowledged = true;
+    if (workloads::is_update(request)) ++caller.updates;
     ended_.push_back(result);
-    if (final_ || resources_.work_before_examination) return;
+    if (final_ || resources_.work_before_examination || !caller.open->is_sent) return;
     const auto outage = watch_.count({request, caller.open->begin, self.now(),
                                       is_ok ? std::nullopt : std::optional(result.error)},
                                      resources_.faults());
@@ -487,6 +518,33 @@ duration workload_clients::continue_final_calls(context& self, client& caller,
     caller.waiting.push_front(std::move(request));
     return std::min<duration>(final_pause_min * (1 << std::min(round, final_pause_doublings_max)),
                               time_left);
+}
+
+duration workload_clients::continue_awaited_call(context& self, client& caller,
+                                                 workloads::call request, bool is_ok,
+                                                 bool was_sent) {
+    awaited_call& own = caller.awaited.front();
+    if (is_ok) caller.last_server = request.server;
+    const bool is_over =
+        is_ok || is_stopped_ || are_most_out(workload_.servers, resources_.faults()) || !was_sent;
+    const std::optional<duration> pause =
+        is_over ? std::nullopt : own.pause_after_error(self.now());
+    if (!is_over && !pause) caller.given_up = own.begin;
+    if (!pause) {
+        if (self.now() < own.deadline) self.send(own.step, call_over{});
+        caller.awaited.pop_front();
+        return duration{0};
+    }
+    // The last attempt may still take effect, and the check must tell the two apart.
+    do {
+        for (const std::size_t index : workloads::unique_arguments(request))
+            request.arguments[index] = std::to_string(++last_repeated_value_);
+    } while (!claim_values(request));
+    self.note(watch_call{message_for(request)});
+    if (workloads::is_update(request)) self.note(repeated_update{request.client, caller.updates});
+    earlier_.push_back(request);
+    caller.waiting.push_front(std::move(request));
+    return *pause;
 }
 
 /// The line also appears wherever that of a written client would, such as in `partita logs`.

@@ -13,6 +13,7 @@
 #include <partita/trials/supervision.hpp>
 #include <partita/workloads/review.hpp>
 
+#include "awaited_call.hpp"
 #include "cluster_workload.hpp"
 #include "operation_texts.hpp"
 #include "outage_watch.hpp"
@@ -59,10 +60,15 @@ class workload_clients {
         bool is_command = false;
         job_id job = 0;  ///< the command or the adapter; 0 if a server has the request
         std::string output{};
+        bool is_sent = true;
         bool is_alone = true;  ///< no other call has been open since it began
     };
     struct client {
         std::deque<workloads::call> waiting;
+        std::deque<awaited_call> awaited;    ///< one for each open or waiting call with `within=`
+        std::string last_server;             ///< that has served such a call
+        std::optional<time_point> given_up;  ///< the beginning of the last that used all its time
+        std::uint64_t updates = 0;           ///< that have ended
         std::optional<open_call> open;
         std::int64_t unknown_outcomes = 0;  ///< each begins a new process of the history
         job_id adapter = 0;                 ///< 0 unless it is running
@@ -107,6 +113,11 @@ class workload_clients {
     /// Returns the pause before the next call.
     [[nodiscard]] duration continue_final_calls(context&, client&, workloads::call,
                                                 const operation_answer&, const history_value&);
+    /// Whether it is no use to attempt its next call with `within=`.
+    [[nodiscard]] bool is_hopeless(const client&, time_point now) const;
+    /// Returns the pause after a call with `within=`.
+    [[nodiscard]] duration continue_awaited_call(context&, client&, workloads::call, bool is_ok,
+                                                 bool was_sent);
     void record_event(context&, const std::string& line) const;
     [[nodiscard]] bool is_busy() const;
     void exit_if_idle(context&);
@@ -125,6 +136,7 @@ class workload_clients {
     std::map<std::string, bool> succeeds_silently_;  // by function, of those that return a flag
     std::optional<final_phase> final_;
     std::uint64_t serials_ = 0;
+    std::uint64_t last_repeated_value_ = repeated_values_min;
     bool has_adapter_answered_ = false;
     bool has_assumed_success_ = false;
     bool is_probing_ = false;         // the open call comes from start_probe

@@ -50,7 +50,11 @@ command_definition op_command(const cluster_workload& workload) {
         auto request = checked_call(workload, step.arguments);
         if (!request) throw bad_argument("'" + to_text(step) + "': " + request.error().message);
         const actor_id clients = self.local(cluster_actor_name);
-        if (request->process == 1) {
+        if (request->within != duration{0}) {
+            self.send(clients,
+                      start_awaited_call{message_for(*request), request->process, request->within});
+            (void)self.receive<call_over>(request->within);
+        } else if (request->process == 1) {
             self.send(clients, message_for(*request));
         } else {
             self.send(clients, start_in_process{message_for(*request), request->process});
@@ -59,8 +63,8 @@ command_definition op_command(const cluster_workload& workload) {
     };
     return {.usage = std::string(workloads::call_command) + " FUNCTION [ARGUMENT ...]",
             .about =
-                "hands an operation to a client; client=N, server=NAME, size=BYTES and "
-                "process=N may follow",
+                "hands an operation to a client; client=N, server=NAME, size=BYTES, "
+                "process=N and within=DURATION may follow",
             .run = start,
             .precondition =
                 [workload](const std::any&, const command& step) {
@@ -106,11 +110,11 @@ void add_workload(application& app, const cluster_workload& workload) {
                                                            random_source& random) {
         draft.steps = workloads::draw_steps(repertoire, random, growth);
     };
-    app.minor_messages.insert(
-        app.minor_messages.end(),
-        {"start_adapters", "start_ageing_call", "start_first_read", "start_operation",
-         "start_final_calls", "start_in_process", "start_probe", "start_recorded_read",
-         "probe_process", "await_watch", "watch_timeout", "end_adapter"});
+    app.minor_messages.insert(app.minor_messages.end(),
+                              {"start_adapters", "start_ageing_call", "start_first_read",
+                               "start_operation", "start_final_calls", "start_in_process",
+                               "start_probe", "start_recorded_read", "probe_process", "await_watch",
+                               "watch_timeout", "end_adapter", "start_awaited_call", "call_over"});
 }
 
 bool has_same_steps(const cluster_workload& one, const cluster_workload& other) {

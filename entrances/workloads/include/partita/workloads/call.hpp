@@ -14,8 +14,9 @@
 namespace partita::workloads {
 
 /// The command of a schedule: `op FUNCTION [ARGUMENT ...] [OPTION ...]`. The options are
-/// `client=N`, `server=NAME`, `size=BYTES` and `process=N`.
+/// `client=N`, `server=NAME`, `size=BYTES`, `process=N` and `within=DURATION`.
 inline constexpr const char* call_command = "op";
+inline constexpr duration within_max = std::chrono::seconds(30);
 
 struct call {
     const workloads::operation* operation = nullptr;  ///< must outlive the call
@@ -25,6 +26,8 @@ struct call {
     std::uint64_t size = 0;    ///< bytes of padding, which the checker does not see
     /// Of a store that has no server, or whose server is an adapter; from 1.
     std::uint32_t process = 1;
+    /// How long its step waits for a success, while the client repeats it. 0: one attempt.
+    duration within{0};
 };
 
 /// Parses the words after `op`. The caller checks that the client and the server exist.

@@ -28,6 +28,9 @@ struct work_burst {
     /// One for each server. After a power loss, the first call of each client may only find that
     /// its connection is broken.
     bool has_few_clients = false;
+    /// Unless 0, one client makes the calls in a row and repeats each after an error, and the steps
+    /// wait for them. This is the time for the first, which may meet an election.
+    duration within{0};
 };
 
 struct timed_command {

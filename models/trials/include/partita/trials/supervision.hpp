@@ -43,6 +43,7 @@ inline constexpr std::string_view only_test_parameter = "only-test";
 /// The steps of an examination; see docs/phases.md. A file without a workload has no `reads`.
 inline constexpr const char* examine_command = "examine";
 inline constexpr const char* reads_command = "reads";
+inline constexpr const char* verify_command = "verify";
 inline constexpr const char* operations_step_name = "operations";
 inline constexpr const char* ready_step_name = "ready";
 /// The step that runs an `admin` line of a cluster file.
@@ -65,6 +66,7 @@ struct current_faults {
     bool has_any = false;         ///< a fault lasts; an operator's change of a node is none
     bool has_only_errors = true;  ///< no fault lasts, apart from error replies
     bool has_lasting = false;  ///< as `has_any`, but a server that is only impaired does not count
+    std::set<node_id> out{};   ///< those of `nodes` that are down, halted or cut off
 };
 
 class trial_lab;
@@ -122,6 +124,7 @@ struct supervised_resources : trial_resources {
     std::size_t unanswered_reads = 0;        ///< the last steps `reads` during faults, in a row
     /// The work of the trial before the step `examine`, once that has been taken.
     std::optional<std::uint64_t> work_before_examination{};
+    bool is_verifying = false;     ///< within a step `verify`
     std::set<node_id> examined{};  ///< the servers that have answered a step `reads` themselves
 
     std::shared_ptr<host_state> host{};  ///< null unless machines can be replaced

@@ -1,0 +1,36 @@
+#include "awaited_call.hpp"
+
+#include <algorithm>
+
+namespace partita::detail {
+
+std::optional<duration> awaited_call::pause_after_error(time_point now) {
+    constexpr duration pause_min = std::chrono::milliseconds(250);
+    // The first attempt may only have met a broken connection. Later ones wait for an election.
+    const duration pause = ++errors == 1 ? duration{0} : pause_min + (now - begin) / 3;
+    if (now + pause >= deadline) return std::nullopt;
+    return pause;
+}
+
+bool are_most_out(const std::vector<network_host>& servers, const current_faults& faults) {
+    int lead = 0;
+    for (const network_host& each : servers) {
+        if (!faults.absent.contains(each.node)) lead += faults.out.contains(each.node) ? 1 : -1;
+    }
+    return lead > 0;
+}
+
+std::string healthy_server(const std::vector<network_host>& servers, const std::string& name,
+                           bool takes_next, const current_faults& faults) {
+    const auto first =
+        static_cast<std::size_t>(std::ranges::find(servers, name, &network_host::name) -
+                                 servers.begin()) +
+        (takes_next ? 1 : 0);
+    for (std::size_t turn = 0; turn < servers.size(); ++turn) {
+        const network_host& each = servers[(first + turn) % servers.size()];
+        if (!faults.out.contains(each.node) && !faults.absent.contains(each.node)) return each.name;
+    }
+    return servers[first % servers.size()].name;
+}
+
+}  // namespace partita::detail
