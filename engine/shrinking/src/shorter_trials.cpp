@@ -38,6 +38,13 @@ bool begins_fault(const application& app, const step& line) {
     return fault && !fault->ends && !fault->nodes().empty();
 }
 
+bool is_within_option(const std::string& word) { return word.starts_with("within="); }
+
+bool is_awaited(const step& line) {
+    const auto* const request = std::get_if<command>(&line);
+    return request != nullptr && std::ranges::any_of(request->arguments, is_within_option);
+}
+
 /// The index of the step that ends the fault of that one. The number of steps if none does.
 std::size_t ending_index(const application& app, const std::vector<step>& steps,
                          std::size_t index) {
@@ -117,6 +124,7 @@ class trial_cutter {
         cut_deviations();
         cut_rounds();
         cut_commands();
+        cut_attempts();
         cut_waits();
     }
 
@@ -197,6 +205,26 @@ class trial_cutter {
         for (const duration most : {10ms, 100ms, 1000ms}) {
             if (attempt(with_waits_within(state_.app, with_joined_waits(current()), most))) return;
         }
+    }
+
+    /// The other passes expect that only a wait takes time. So a call with `within=` becomes one
+    /// attempt and a wait, if the failure allows.
+    void cut_attempts() {
+        const auto replace = [this](std::size_t begin, std::size_t end) {
+            const trial_report& report = state_.result.report;
+            const std::vector<duration>& times = report.tally.timeline.step_times;
+            schedule candidate = with_fixed_ordinals(current(), report);
+            std::vector<step> steps = std::exchange(candidate.steps, {});
+            for (std::size_t index = 0, number = 0; index < steps.size(); ++index) {
+                step& line = candidate.steps.emplace_back(std::move(steps[index]));
+                if (!is_awaited(line) || ++number <= begin || number > end) continue;
+                std::erase_if(std::get<command>(line).arguments, is_within_option);
+                if (index + 1 < times.size() && times[index + 1] > times[index])
+                    candidate.steps.emplace_back(wait_step{times[index + 1] - times[index]});
+            }
+            return attempt(with_joined_waits(std::move(candidate)));
+        };
+        bisect([this] { return std::ranges::count_if(current().steps, is_awaited); }, replace);
     }
 
     /// The faults keep their times.
@@ -342,7 +370,8 @@ void shorten_trial(shrink_state& state) {
     constexpr std::size_t trials_min = 100;
     if ((state.start.steps.size() <= short_trial_steps ||
          state.options.trials_max.value_or(trials_min) < trials_min) &&
-        std::ranges::none_of(state.start.deviations, has_window))
+        std::ranges::none_of(state.start.deviations, has_window) &&
+        std::ranges::none_of(state.start.steps, is_awaited))
         return;
     trial_cutter cutter(state);
     try {
