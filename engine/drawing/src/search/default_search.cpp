@@ -582,7 +582,8 @@ std::unique_ptr<shape_table> shapes_of(const search_setting& search) {
 }  // namespace partita::detail
 
 std::vector<std::string> partita::search_parts() {
-    return {"ambushes", "majority", "noise", "sweep", "pool", "stalls", "long", "aged"};
+    return {"pace",  "verify", "ambushes", "majority", "noise",
+            "sweep", "pool",   "stalls",   "long",     "aged"};
 }
 
 bool partita::can_continue_searches(const application&) { return true; }

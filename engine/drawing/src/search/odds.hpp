@@ -90,6 +90,8 @@ inline constexpr std::int64_t end_weight = 8;
 inline constexpr std::int64_t partition_weight = 12;
 /// A change of majorities within an election is worth trying, but commits nothing.
 inline constexpr std::int64_t rounds_per_brief_swap = 6;
+/// Damage needs a few faults, and a few more repair it. The step costs about one round.
+inline constexpr std::int64_t rounds_per_verify = 3;
 /// A fault that lasts for the whole trial may hide all others.
 inline constexpr std::int64_t trials_per_lasting_fault = 3;
 /// Keys that are written once keep the evidence of a loss, but cannot conflict.

@@ -19,7 +19,8 @@ void round_work::add_around(duration begin, duration end, node_id victim) {
     const auto time_for = [&](std::size_t index) {
         const auto sort = static_cast<burst_sort>(index);
         const duration edge = sort < burst_sort::before_end ? begin : end;
-        const duration distance = *gen::magnitude(1ms, odds_.scale);
+        const duration distance = *gen::magnitude(
+            1ms, odds_.is_paced && !odds_.outages.empty() ? space_.period : odds_.scale);
         const bool is_before = sort == burst_sort::before_begin || sort == burst_sort::before_end;
         return is_before ? edge - distance : edge + distance;
     };
@@ -49,6 +50,36 @@ void round_work::add_reads(duration time) {
     bursts_.back().reads_back = bursts_.back().has_few_clients = true;
     bursts_.back().calls = static_cast<std::uint32_t>(
         std::max<std::int64_t>(2 * std::ssize(space_.offer.servers), odds::read_back_calls));
+    if (odds_.is_paced) await_last_burst();
+}
+
+std::int64_t round_work::draw_count() const {
+    return is_quiet_ ? 1 : *gen::between(1, std::min(burst_calls() + 1, odds::round_calls_max));
+}
+
+void round_work::await_last_burst() {
+    bursts_.back().within = odds_.scale + space_.period * (1 << odds::scale_doublings);
+}
+
+void round_work::aim_last_burst(node_id server) {
+    for (const node_id each : space_.offer.servers) {
+        if (each != server)
+            bursts_.back().avoided.push_back(host_name(space_.app.host_names, each));
+    }
+}
+
+void round_work::await_updates(duration time, std::int64_t count) {
+    add_burst(time);
+    bursts_.back().calls = static_cast<std::uint32_t>(count);
+    bursts_.back().only_updates = true;
+    await_last_burst();
+}
+
+void round_work::add_stale_read(duration time, node_id server) {
+    add_burst(time);
+    bursts_.back().calls = 1;
+    bursts_.back().reads_back = true;
+    aim_last_burst(server);
 }
 
 void round_work::strand(duration time, node_id server) {
@@ -59,9 +90,7 @@ void round_work::strand(duration time, node_id server) {
         *gen::coin() ? odds::read_back_calls : *gen::between(1, odds::read_back_calls));
     burst.only_updates = true;
     burst.has_few_clients = false;
-    for (const node_id each : space_.offer.servers) {
-        if (each != server) burst.avoided.push_back(host_name(space_.app.host_names, each));
-    }
+    aim_last_burst(server);
     if (odds_.rounds_per_admin != 0 && *gen::one_in(odds_.rounds_per_admin))
         draft_.work.steps.emplace(burst.time + space_.period,
                                   space_.offer.draw_admin(server, random_));
@@ -90,7 +119,8 @@ void round_work::add_calls() {
                 each.time < fault.end())
                 each.avoided.push_back(host_name(space_.app.host_names, fault.node));
         }
-        if (!each.reads_back && *gen::coin()) each.span = *gen::magnitude(1ms, space_.period);
+        if (!each.reads_back && each.within == 0s && *gen::coin())
+            each.span = *gen::magnitude(1ms, space_.period);
     }
     for (timed_command& each : space_.offer.draw_calls(draft_.work.in_order(), bursts_, random_))
         draft_.work.steps.emplace(each.time, std::move(each.line));

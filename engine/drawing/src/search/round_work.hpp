@@ -19,6 +19,12 @@ class round_work {
     /// For a fault of that node between those times.
     void add_around(duration begin, duration end, node_id victim);
     void add_burst(duration time);
+    /// Updates that the steps wait for. Requires: trial_odds::is_paced.
+    void await_updates(duration time, std::int64_t count);
+    /// How many calls the current round can have in a row.
+    [[nodiscard]] std::int64_t draw_count() const;
+    /// A read of the latest update from that server, which may not know that it is cut off.
+    void add_stale_read(duration time, node_id server);
     /// Reads of the latest updates, which a later fault could repair.
     void add_reads(duration time);
     /// Work that the server accepts but cannot finish, so that it differs from the other servers.
@@ -31,6 +37,8 @@ class round_work {
     void finish();
 
    private:
+    void await_last_burst();
+    void aim_last_burst(node_id server);
     void add_calls();
     void add_commands();
     [[nodiscard]] command draw_command(duration time);

@@ -12,6 +12,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
+step verify_step() { return command{.node = {}, .name = verify_command, .arguments = {}}; }
+
 class round_writer {
    public:
     round_writer(const search_space& space, trial_draft& draft, const round_options& options)
@@ -43,6 +45,8 @@ class round_writer {
                 add_fault(left == 1);
             }
             is_first_ = false;
+            if (left > 1 && odds_.rounds_per_verify != 0 && *gen::one_in(odds_.rounds_per_verify))
+                add_verify();
         }
         draft_.work.length =
             std::max(draft_.work.length, std::max(last_.end, draft_.end_of_faults()) + any_time());
@@ -53,6 +57,13 @@ class round_writer {
     [[nodiscard]] duration any_time() const { return *gen::magnitude(1ms, odds_.scale); }
     [[nodiscard]] duration rest_time() const { return *gen::between(odds_.scale / 2, odds_.scale); }
     void add_work() { work_.add_around(last_.begin, last_.end, last_.victim); }
+
+    /// Returns a time at which the system should work again, if it can from that time on.
+    duration after_rest(duration time) {
+        if (!odds_.is_paced) return time + rest_time();
+        work_.await_updates(time + 1ms, 1);
+        return time + 1ms + *gen::magnitude(1ms, odds_.scale);
+    }
 
     /// Clients that keep their own times end later only if they wait for answers. After that, a
     /// fault can only damage what is stored.
@@ -79,6 +90,15 @@ class round_writer {
         return time + 1ms + any_time();
     }
 
+    /// Only a new update shows that a replica no longer follows.
+    void add_verify() {
+        const duration time = after_rest(await_health());
+        if (!odds_.is_paced) work_.add_burst(time);
+        draft_.work.steps.emplace(time + space_.period, verify_step());
+        last_.begin = time + space_.period + 1ms;
+        last_.end = last_.begin + 1ms;
+    }
+
     bool add_change(const command& change) {
         last_.begin = last_.end = await_health() + rest_time();
         if (!draft_.add_change(last_.begin, change)) return false;
@@ -94,13 +114,13 @@ class round_writer {
         return true;
     }
 
-    [[nodiscard]] duration draw_begin() const {
+    [[nodiscard]] duration draw_begin() {
         if (is_first_ && !space_.times_work()) return last_.end;
         const auto sort = static_cast<gap_sort>(*gen::weighted_index(odds_.gaps));
         if (sort == gap_sort::during)
             return last_.begin + *gen::between(1ms, last_.end - last_.begin);
         if (sort == gap_sort::at_end) return std::max(last_.end, last_.begin + 1ms);
-        return last_.end + (sort == gap_sort::soon_after ? any_time() : rest_time());
+        return sort == gap_sort::soon_after ? last_.end + any_time() : after_rest(last_.end);
     }
 
     [[nodiscard]] node_id draw_victim() const {
@@ -174,9 +194,15 @@ class round_writer {
     void add_swap() {
         last_.begin = is_changing_ || !has_room_ ? await_health() : last_.end;
         has_room_ = true;
-        last_.end = last_.begin + (*gen::one_in(odds::rounds_per_brief_swap)
-                                       ? any_time() + 2ms
-                                       : rest_time() + odds::periods_min * space_.period);
+        const bool is_brief = *gen::one_in(odds::rounds_per_brief_swap);
+        const bool is_paced = odds_.is_paced && !is_brief;
+        last_.end = last_.begin +
+                    (is_brief ? any_time() + 2ms : rest_time() + odds::periods_min * space_.period);
+        duration late = last_.end - (last_.end - last_.begin) / 4;
+        if (is_paced) {
+            late = last_.begin + 2 * space_.period;
+            last_.end = late + 3ms + *gen::magnitude(1ms, 2 * space_.period);
+        }
         std::vector<node_id> running = space_.victims;
         std::vector<node_id> choice = running;
         std::erase_if(choice, [this](node_id it) {
@@ -189,11 +215,18 @@ class round_writer {
             has_room_ = take_out(node) && has_room_;
         }
         last_.victim = gen::pick(running);
-        const duration late = last_.end - (last_.end - last_.begin) / 4;
-        if (odds_.reads_back) work_.add_reads(late - 1ms);
-        work_.add_burst(late);
+        if (odds_.reads_back && is_paced == odds_.is_paced) work_.add_reads(late - 2ms);
+        if (is_paced) {
+            const std::int64_t count = work_.draw_count();
+            if (count > 1 || !odds_.reads_back)
+                work_.await_updates(late - 1ms, std::max<std::int64_t>(count - 1, 1));
+            work_.await_updates(late, 1);
+            if (!odds_.strands_work) work_.add_stale_read(late + 1ms, out_.front());
+        } else {
+            work_.add_burst(late);
+        }
         // A trial has few commands, and one before the end of the election is mostly lost.
-        if (space_.offer.draw_calls || *gen::seldom()) add_work();
+        if (is_paced ? *gen::coin() : space_.offer.draw_calls || *gen::seldom()) add_work();
         // A system without a disk would never work again.
         if ((!odds_.has_ambushes && !odds_.has_groups) || *gen::seldom()) return;
         // The round begins with an election or a catching up, which are mostly messages.
@@ -201,7 +234,9 @@ class round_writer {
         const bool is_laid =
             odds_.has_ambushes &&
             lay_ambush(last_.victim, {is_early ? last_.begin : late, last_.end - 2ms},
-                       is_early && *gen::coin() ? site_choice::messages : site_choice::disk);
+                       is_early && *gen::coin() ? site_choice::messages
+                       : is_paced && !is_early  ? site_choice::one_update
+                                                : site_choice::disk);
         if (is_laid && draft_.faults().back().ending && *gen::coin()) {
             draft_.end_ambush_with_step();
         } else if (!is_laid || draft_.faults().back().kind == fault_kind::disk) {
@@ -215,7 +250,8 @@ class round_writer {
         const auto sort = static_cast<transition>(
             *gen::between(space_.nodes.size() == 1 ? comeback : loss, work));
         duration begin = sort == loss ? last_.begin + 1ms : last_.end;
-        if (sort == work && space_.times_work()) begin = await_health() + odds_.scale / 2;
+        if (sort == work && space_.times_work())
+            begin = odds_.is_paced ? after_rest(await_health()) : await_health() + odds_.scale / 2;
         const node_id node = sort == comeback && last_.victim != node_id{}
                                  ? last_.victim
                                  : gen::pick(space_.victims);
@@ -227,7 +263,11 @@ class round_writer {
         last_.end = std::max(last_.end, draft_.faults().back().end());
         last_.victim = node;
         work_.add_burst(last_.begin);
-        work_.add_burst(last_.begin);
+        if (odds_.is_paced && sort == work && *gen::coin()) {
+            work_.await_updates(last_.begin, work_.draw_count());
+        } else {
+            work_.add_burst(last_.begin);
+        }
         if (sort == work && *gen::coin()) {
             for (const node_id each : nodes) work_.add_admin(last_.begin, each);
         }
@@ -237,8 +277,12 @@ class round_writer {
         // Further work may spread the damage, or repair it. A server must keep what it has shown.
         if (kind == fault_kind::disk && *gen::coin())
             repeat_admin(space_, draft_, {begin, last_.end});
-        last_.end += rest_time();
-        if (*gen::coin()) add_calm_rounds(*gen::between(1, 2));
+        if (*gen::coin()) {
+            last_.end = after_rest(last_.end);
+            add_calm_rounds(*gen::between(1, 2));
+        } else {
+            last_.end += odds_.is_paced ? any_time() : rest_time();
+        }
         work_.add_reads(last_.end);
         last_.begin = last_.end + space_.period;
         last_.end = last_.begin + 1ms;
@@ -288,6 +332,8 @@ class round_writer {
             work_.strand(last_.begin + 1ms, last_.victim);
         if (odds_.reads_back && last_.begin > old_end + space_.period)
             work_.add_reads(last_.begin - space_.period / 2);
+        if (odds_.is_paced && length >= odds_.scale / 2 && space_.offer.is_replicated())
+            work_.await_updates(last_.end - length / 4, work_.draw_count());
         for (const node_id each : others) {
             const duration delay = any_time();
             if (!draft_.add(fault_of(form, each, fault.time, last_.end + delay - fault.time)))
@@ -340,17 +386,26 @@ void add_lasting_fault(const search_space& space, trial_draft& draft) {
     const fault_form& form = *gen::pick(forms, [&](const fault_form* it) {
         return it->kind == fault_kind::disk ? forms.size() : 1;
     });
-    const duration size = *gen::magnitude(1ms, 2 * space.period);
+    // A slow system has wide windows, but only paced rounds leave it the time to do any work.
+    const duration size = *(draft.odds->is_paced ? gen::between(1ms, space.period)
+                                                 : gen::magnitude(1ms, 2 * space.period));
+    std::vector<time_window> breaks;
+    for (const duration time : draft.ready_times()) breaks.push_back({time, time});
+    for (const auto& [time, each] : draft.work.steps) {
+        // Its delays must be over too.
+        if (each == verify_step()) breaks.push_back({time - 2 * size, time});
+    }
+    std::ranges::stable_sort(breaks, {}, &time_window::end);
     const bool is_everywhere = !row_of(form.kind).loses_messages && *gen::coin();
     for (const node_id each :
          is_everywhere ? space.victims : std::vector{gen::pick(space.victims)}) {
         const moment place{.time = space.work_begin, .node = each};
         drafted_fault fault{*space.fault_at(form, place, size), form.kind, each};
         // It would keep those steps from waiting, so it has a break at each.
-        for (const duration time : draft.ready_times()) {
-            fault.length = time - 1ms - fault.time;
+        for (const auto& [begin, end] : breaks) {
+            fault.length = begin - 1ms - fault.time;
             if (fault.length > 0s) (void)draft.add(fault);
-            fault.time = time + 1ms;
+            fault.time = end + 1ms;
         }
         fault.length.reset();
         if (draft.awaits_readiness())

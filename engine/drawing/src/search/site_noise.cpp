@@ -87,6 +87,7 @@ site_noise::series* site_noise::series_of(const site_class& name, const moment& 
 
 rc::Gen<std::size_t> site_noise::any_source(site_choice choice, const fault_form* form) const {
     constexpr std::uint64_t whole = 1 << 20;
+    if (choice == site_choice::one_update) choice = site_choice::disk;
     std::vector<std::uint64_t> weights;
     weights.reserve(heavy_.size());
     for (const source& each : heavy_) {
@@ -111,8 +112,9 @@ void site_noise::learn(const known_trial& trial) {
         if (slot.fresh) slot.value = series_of(trial.measured.classes.at(each.series), each);
         if (slot.value == nullptr) continue;
         ++slot.value->sites;
-        if (std::exchange(slot.value->last_trial, trials_) != trials_)
-            slot.value->rounds += rounds_of(trial.draft);
+        if (std::exchange(slot.value->last_trial, trials_) == trials_) continue;
+        slot.value->rounds += rounds_of(trial.draft);
+        ++slot.value->trials;
     }
     for (const drafted_fault& fault : trial.draft.faults()) {
         for (source& each : heavy_) {
@@ -180,14 +182,19 @@ std::optional<drafted_fault> site_noise::ambush(const trial_draft& draft, node_i
         if (stays_down) line.arguments.erase(length, line.arguments.end());
         if (!stays_down) longest = std::max(longest, *fault->length);
         // The sites of a type come together, so a transition has more than a round has on average.
-        const std::int64_t most = std::min(odds::ambush_ordinal_max,
-                                           1 + (*gen::coin() ? 2 : 1) * sites.sites / sites.rounds);
+        const std::int64_t most =
+            std::min(choice == site_choice::one_update ? 2 : odds::ambush_ordinal_max,
+                     1 + (*gen::coin() ? 2 : 1) * sites.sites / sites.rounds);
         set_ordinal(line, *rc::gen::oneOf(gen::magnitude(1, most), gen::between(1, most)));
         lines.push_back(with_window(std::move(line), window));
         for (deviation& each : fault->details)
             lines.push_back(with_window(std::move(each), window));
-        // Rare types are added until one is likely to occur.
-        if (is_counted || *gen::between(1, sites.rounds) <= sites.sites) break;
+        if (is_counted) break;
+        // Rare types are added until one is likely to occur. A file may have another name in this trial.
+        if (is_at_disk(sites.sample) && sites.has_alias && sites.trials < trials_ &&
+            *gen::below(trials_) >= sites.trials)
+            continue;
+        if (*gen::between(1, sites.rounds) <= sites.sites) break;
     }
     if (lines.empty()) return std::nullopt;
     drafted_fault fault{{window.begin,

@@ -13,7 +13,12 @@
 namespace partita::detail {
 
 /// One sort may have far more types of site than the other. A choice without sites is like `any`.
-enum class site_choice : std::uint8_t { any, disk, messages };
+enum class site_choice : std::uint8_t {
+    any,
+    disk,
+    messages,
+    one_update,  ///< as `disk`, but only the first sites of a type
+};
 
 /// Faults at sites that a trial may or may not reach, with a rate for each type of site.
 class site_noise {
@@ -42,6 +47,7 @@ class site_noise {
         // Totals of the trials that have had such a site.
         std::int64_t sites = 0;
         std::int64_t rounds = 0;
+        std::uint64_t trials = 0;
         std::uint64_t last_trial = 0;
 
         /// About how many sites the draft will have.

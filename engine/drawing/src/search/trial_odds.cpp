@@ -111,7 +111,20 @@ rc::Gen<std::shared_ptr<const trial_odds>> odds_in(const search_space& space, bo
         own.gaps = *some_among(gap_sort::count);
         own.lengths = *some_among(length_sort::count);
         own.victims = *some_among(victim_sort::count);
-        own.doublings = *gen::weighted_index(scale_weights(space));
+        const bool can_read = space.times_work() && space.offer.can_be_read && !is_for_races;
+        // A step that waits makes the faults longer than the user may have allowed.
+        own.is_paced =
+            can_read && !space.is_off("pace") &&
+            std::ranges::none_of(space.forms,
+                                 [&](const fault_form& it) { return space.has_sizes(it.kind); }) &&
+            !*gen::seldom();
+        if (can_read && space.app.find_command(verify_command) != nullptr &&
+            !space.is_off("verify") && !*gen::seldom())
+            own.rounds_per_verify = odds::rounds_per_verify * (own.outages.empty() ? 1 : 2);
+        const rc::Gen<std::size_t> doublings = gen::weighted_index(scale_weights(space));
+        own.doublings = *doublings;
+        // Its calls already wait for the elections.
+        if (own.is_paced) own.doublings = std::min(own.doublings, *doublings);
         const duration least = space.period * (odds::periods_min << own.doublings);
         own.scale = *gen::between(least, 2 * least);
         own.has_ambushes = !space.is_off("ambushes") && !*gen::seldom();

@@ -33,6 +33,9 @@ struct trial_odds {
     std::int64_t rounds_per_admin = 0;  ///< 0: none
     work_burst calls;                   ///< what all bursts have in common
     bool reads_back = false;            ///< after each round
+    /// Rounds go on as soon as a call succeeds, instead of after a time that should suffice.
+    bool is_paced = false;
+    std::int64_t rounds_per_verify = 0;  ///< 0: none
     bool has_ambushes = false;
     std::int64_t rounds_per_busy_round = 1;
     bool has_groups = false;
