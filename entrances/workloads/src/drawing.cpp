@@ -294,9 +294,11 @@ std::vector<timed_command> any_bursts(const repertoire& offer, const std::vector
     steps.limit_keys(*weighted({{2, 1}, {2, 2}, {1, 4}, {1, UINT64_MAX}}));
     std::vector<std::tuple<duration, std::uint32_t, const work_burst*>> starts;
     const auto is_awaited = [](const work_burst& it) { return it.within != 0s; };
-    // No call to a faulty server must keep that client waiting.
+    // No call to a faulty server should keep that client waiting, if the others can spare it.
     const std::uint32_t awaited_client = clients.back();
-    if (clients.size() > 1 && std::ranges::any_of(bursts, is_awaited)) clients.pop_back();
+    if (clients.size() > std::max<std::uint64_t>({2, servers, offer.processes}) &&
+        std::ranges::any_of(bursts, is_awaited))
+        clients.pop_back();
     for (const work_burst& each : bursts) {
         gen::shuffle(clients);
         std::vector<std::uint32_t> own = is_awaited(each) ? std::vector{awaited_client} : clients;

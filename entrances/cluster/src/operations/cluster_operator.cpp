@@ -274,9 +274,9 @@ void cluster_operator::await_other_members(const cluster_host& host) {
     for (const network_host& each : contacts(host.address.node)) {
         const cluster_host& other = cluster_.host_of(each.node);
         if (&other == &host || other.probes.empty()) continue;
-        // The recovery would ask the same of it, unless a later step brings a member back.
+        // The recovery would ask the same of it.
         announce({each.node, each.name + " was not ready for a change of " + host.address.name,
-                  state_.ended_changes == 0 || shared_.absent.empty()});
+                  !may_lack_member(shared_)});
         repeat([&](std::uint64_t) { return shared_.faults().has_any ? "" : probe(other); });
     }
 }

@@ -119,4 +119,9 @@ struct operator_state {
     return *server;
 }
 
+/// Whether a node may have left the cluster. The others may need a later step to bring one back.
+[[nodiscard]] inline bool may_lack_member(const supervised_resources& shared) {
+    return shared.operations && shared.operations->ended_changes != 0 && !shared.absent.empty();
+}
+
 }  // namespace partita::detail

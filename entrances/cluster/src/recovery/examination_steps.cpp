@@ -7,6 +7,7 @@
 #include <partita/trials/supervision.hpp>
 
 #include "cluster_control.hpp"
+#include "operations/operator_state.hpp"
 #include "recovery.hpp"
 #include "workload/operation_texts.hpp"
 #include "workload/prober.hpp"
@@ -162,11 +163,17 @@ void read_everywhere(live_trial& trial, const cluster_layout& cluster) {
     if (!goes_on) throw steps_ended{};
 }
 
+/// Servers need not agree while other clients write, and the step would wait out an outage.
+bool can_verify(const cluster_workload& workload) {
+    return !workload.has_other_clients && !workload.outage_max;
+}
+
 /// A later fault could repair a replica that differs, or restart a server that is stuck.
 void verify(live_trial& trial, const cluster_layout& cluster) {
     supervised_resources& shared = resources_of(trial, cluster);
     if (shared.faults().has_lasting || trial.control()->last_fault() > trial.control()->now())
         return;
+    if (!can_verify(*cluster.workload) || shared.operated || may_lack_member(shared)) return;
     server_reader reader(trial, cluster);
     reader.forget_old_calls();
     shared.is_verifying = true;
@@ -199,8 +206,7 @@ void add_examination_steps(application& app, const std::shared_ptr<const cluster
         begin_examination);
     if (!file->usual_layout().workload) return;
     add(reads_command, "reads all data from each server that has no fault", read_everywhere);
-    // Servers need not agree while those clients write.
-    if (file->usual_layout().workload->has_other_clients) return;
+    if (!can_verify(*file->usual_layout().workload)) return;
     add(verify_command,
         "unless a fault lasts, the servers must recover and have the latest updates", verify);
 }

@@ -64,6 +64,7 @@ bool workload_clients::receive(context& self, const envelope& message) {
         clients_[request.client].awaited.push_back(
             {message.source, self.now(), self.now() + content.within});
         add(self, std::move(request));
+        if (is_stopped_) self.send(message.source, call_over{});
     } else if (type == message_type_of<start_ageing_call>) {
         const start_operation call = content_of<start_ageing_call>(message).call;
         resources_.has_open_calls = [this] { return is_busy(); };
@@ -163,8 +164,7 @@ void workload_clients::continue_watch(context& self) {
     };
     if ((is_stopped_ || watch_.knows_enough(faults)) && std::exchange(is_watch_awaited_, false))
         self.note(watch_end{});
-    if (!is_stopped_ && !resources_.is_verifying && watch_.is_call_due(faults, self.now()) &&
-        is_idle(outage_watch::client)) {
+    if (!is_stopped_ && watch_.is_call_due(faults, self.now()) && is_idle(outage_watch::client)) {
         for (workloads::call& each : watch_.next_calls()) {
             if (each.client != outage_watch::client && !is_idle(each.client)) continue;
             self.note(watch_call{message_for(each)});
@@ -244,7 +244,7 @@ void workload_clients::begin_next(context& self, client& caller) {
 bool workload_clients::is_hopeless(const client& caller, time_point now) const {
     const current_faults faults = resources_.faults();
     return now >= caller.awaited.front().deadline || are_most_out(workload_.servers, faults) ||
-           (!faults.out.empty() && caller.given_up > faults.last_change);
+           (faults.has_any && caller.given_up >= faults.last_change);
 }
 
 /// A job may print and exit before its start returns, and so complete the call.
