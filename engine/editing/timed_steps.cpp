@@ -5,7 +5,6 @@
 #include <optional>
 
 #include <partita/text/number.hpp>
-#include <partita/trials/supervision.hpp>
 
 namespace partita::detail {
 namespace {
@@ -21,11 +20,6 @@ std::optional<duration> time_passed_by(const application& app, const step& line)
     return std::chrono::seconds(*seconds);
 }
 
-bool is_between_faults(const step& line) {
-    const std::string& name = std::get<command>(line).name;
-    return name == ready_step_name || name == verify_command;
-}
-
 }  // namespace
 
 bool has_effect(const application& app, const step& line, command_effect effect) {
@@ -35,10 +29,17 @@ bool has_effect(const application& app, const step& line, command_effect effect)
     return definition != nullptr && definition->effect == effect;
 }
 
+bool is_within_option(const std::string& word) { return word.starts_with("within="); }
+
+bool is_awaited(const step& line) {
+    const auto* const request = std::get_if<command>(&line);
+    return request != nullptr && std::ranges::any_of(request->arguments, is_within_option);
+}
+
 timed_steps::timed_steps(const application& app, const std::vector<step>& lines) {
     for (const step& each : lines) {
         if (!tail.empty() || has_effect(app, each, command_effect::epilogue) ||
-            (has_effect(app, each, command_effect::progress) && !is_between_faults(each))) {
+            has_effect(app, each, command_effect::progress)) {
             tail.push_back(each);
         } else if (const std::optional<duration> time = time_passed_by(app, each)) {
             length += std::min(*time, duration::max() - length);

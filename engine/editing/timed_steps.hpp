@@ -9,6 +9,9 @@ namespace partita::detail {
 
 /// Whether the step is a command with that effect.
 [[nodiscard]] bool has_effect(const application&, const step&, command_effect);
+[[nodiscard]] bool is_within_option(const std::string& word);
+/// Whether the step is a call with that option, which takes time although it is no wait.
+[[nodiscard]] bool is_awaited(const step&);
 
 /// The steps of a schedule for programs, by their time from the first. One can be added or removed,
 /// and the others keep their time.

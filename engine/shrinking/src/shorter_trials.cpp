@@ -38,13 +38,6 @@ bool begins_fault(const application& app, const step& line) {
     return fault && !fault->ends && !fault->nodes().empty();
 }
 
-bool is_within_option(const std::string& word) { return word.starts_with("within="); }
-
-bool is_awaited(const step& line) {
-    const auto* const request = std::get_if<command>(&line);
-    return request != nullptr && std::ranges::any_of(request->arguments, is_within_option);
-}
-
 /// The index of the step that ends the fault of that one. The number of steps if none does.
 std::size_t ending_index(const application& app, const std::vector<step>& steps,
                          std::size_t index) {
@@ -140,7 +133,13 @@ class trial_cutter {
 
     /// The steps before the examination.
     [[nodiscard]] std::size_t body_size() const {
-        return current().steps.size() - timed_steps(state_.app, current().steps).tail.size();
+        const auto begins_end = [this](const step& it) {
+            if (!has_effect(state_.app, it, command_effect::progress))
+                return has_effect(state_.app, it, command_effect::epilogue);
+            const std::string& name = std::get<command>(it).name;
+            return name != ready_step_name && name != verify_command;
+        };
+        return std::ranges::find_if(current().steps, begins_end) - current().steps.begin();
     }
 
     /// The index of the first step of each round, and body_size().

@@ -190,7 +190,7 @@ std::optional<drafted_fault> site_noise::ambush(const trial_draft& draft, node_i
         for (deviation& each : fault->details)
             lines.push_back(with_window(std::move(each), window));
         if (is_counted) break;
-        // Rare types are added until one is likely to occur. A file may have another name in this trial.
+        // Rare types are added until one is likely to occur. A file may have another name now.
         if (is_at_disk(sites.sample) && sites.has_alias && sites.trials < trials_ &&
             *gen::below(trials_) >= sites.trials)
             continue;

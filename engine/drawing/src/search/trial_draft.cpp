@@ -344,10 +344,15 @@ schedule trial_draft::to_schedule(bool has_given_lines) const {
             if (ends ? !(each.ending && each.length) : words == nullptr) continue;
             fault_step line = ends ? *each.ending : *words;
             const duration time = ends ? std::max(each.end(), each.time + 1ns) : each.time;
-            steps.steps.emplace(time, line);
+            auto [first, next] = steps.steps.equal_range(time);
+            // A deviation during an awaited call has its time, and relies on that ending.
+            if (ends)
+                next =
+                    std::find_if(first, next, [](const auto& it) { return is_awaited(it.second); });
+            steps.steps.emplace_hint(next, time, line);
             for (const node_id other : each.companions) {
                 line.arguments.front() = other.name();
-                steps.steps.emplace(time, line);
+                steps.steps.emplace_hint(next, time, line);
             }
         }
     }
