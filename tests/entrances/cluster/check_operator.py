@@ -20,6 +20,7 @@ def store(words):
     os.rename('next', 'data')
     os.fsync(os.open('.', 0))
 print('version', version, 'at', socket.gethostbyname(os.uname()[1]), 'has', *load(), flush=True)
+os.fsync(os.open('.', 0))  # a kill may have come between the last two lines of store()
 if 'forgets' in flags: store([])
 if 'refuses-old-data' in flags and load(): sys.exit(3)
 if 'never-listens' in flags: time.sleep(9999)
