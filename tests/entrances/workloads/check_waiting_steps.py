@@ -17,6 +17,13 @@ for it in map(eval, sys.stdin):
     is_starting = run and time.monotonic() < start + int(sys.argv[1])
     print('{"error":"starting"}' if is_starting else '{"value":[%s]}' % numbers, flush=True)
 """
+# Only the server b has the value 1, and only for five seconds.
+LAGGING_ADAPTER = """import sys, time
+start = time.monotonic()
+for it in map(eval, sys.stdin):
+    has_value = it['server'] == 'b' and it['key'] == 1 and time.monotonic() < start + 5
+    print('{"value":1}' if has_value else '{}', flush=True)
+"""
 RESTART = "fault kill db", "fault restart db"
 
 
@@ -84,6 +91,15 @@ class Verify(StoreCase):
     def test_a_later_deviation_still_fires(self):
         self.report("run", self.lines(self.store("0 forgets"), "op add 1", "verify", "op add 2",
                                       "wait 1s", "kill db at write log #2 for 1ms"), code=1)
+
+    def test_a_replica_may_still_show_an_update_that_a_power_loss_may_take(self):
+        write("adapter.py", LAGGING_ADAPTER)
+        file = self.cluster("node a: sleep 9999", "node b: sleep 9999", "ready a: true",
+                            "ready b: true", "workload: kv sequential settle=10s functions=put,get",
+                            "adapter: python3 -S adapter.py", "durable: after 2s")
+        lose = "fault crash a", "fault restart a", "wait 1s", "verify"
+        self.report("run", self.lines(file, "op put 1 1", "wait 1s", *lose))
+        self.report("run", self.lines(file, "op put 1 1", "wait 3s", *lose), code=1)
 
     def test_a_search_draws_it(self):
         self.assertIn('"verify"', self.drawn_text())

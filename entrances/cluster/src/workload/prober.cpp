@@ -37,11 +37,11 @@ std::vector<workloads::call> calls_so_far(live_trial& trial, const cluster_workl
 }
 
 split_history::split_history(live_trial& trial, const cluster_layout& cluster,
-                             std::size_t earlier_lines) {
+                             std::size_t earlier_lines, bool has_final_reads) {
     const trace& log = trial.trace();
     const cluster_workload& workload = *cluster.workload;
     client_history all = printed_history(log, {}, {workload.host.node}).value_or(client_history{});
-    allow_recent_losses(all, log, workload, resources_of(trial, cluster).excuses);
+    allow_recent_losses(all, log, workload, resources_of(trial, cluster).excuses, has_final_reads);
     for (client_operation& each : all)
         (each.line <= earlier_lines ? earlier : finals).push_back(std::move(each));
 }

@@ -21,7 +21,8 @@ namespace partita::detail {
 
 /// The operations of the workload's own clients, up to a line of the history and after it.
 struct split_history {
-    split_history(live_trial&, const cluster_layout&, std::size_t earlier_lines);
+    split_history(live_trial&, const cluster_layout&, std::size_t earlier_lines,
+                  bool has_final_reads = true);
 
     client_history earlier;
     client_history finals;

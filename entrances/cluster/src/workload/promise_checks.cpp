@@ -31,7 +31,7 @@ class final_read_check {
         : trial_(trial),
           cluster_(cluster),
           workload_(*cluster.workload),
-          history_(trial, cluster, earlier_lines),
+          history_(trial, cluster, earlier_lines, earlier_lines != SIZE_MAX),
           prober_(trial, cluster) {}
 
     [[nodiscard]] std::optional<broken_promise> run() {

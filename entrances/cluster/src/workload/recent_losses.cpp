@@ -122,7 +122,8 @@ lossy_times lossy_times_in(const trace& log, duration promise) {
 }  // namespace
 
 void allow_recent_losses(client_history& history, const trace& log,
-                         const cluster_workload& workload, excuse_log& excuses) {
+                         const cluster_workload& workload, excuse_log& excuses,
+                         bool has_final_reads) {
     constexpr std::int64_t first_own_process = 1'000'000;
     if (!workload.loss_time) return;
     const lossy_times losses = lossy_times_in(log, *workload.loss_time);
@@ -154,7 +155,7 @@ void allow_recent_losses(client_history& history, const trace& log,
         const auto doubt =
             first_doubts.find({each->key, has_unique_values ? each->result : history_value{}});
         const bool may_be_on_other_replica =
-            workload.members.size() > 1 && results.contains(each->key) &&
+            workload.members.size() > 1 && (!has_final_reads || results.contains(each->key)) &&
             lines.at(each->response_line - 1).at >= losses.promised.front().end;
         if (doubt != first_doubts.end() && doubt->second < each->responded &&
             (may_be_on_other_replica || precedes_loss(*each))) {
