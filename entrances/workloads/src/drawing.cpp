@@ -330,7 +330,7 @@ std::vector<timed_command> any_bursts(const repertoire& offer, const std::vector
         if (is_awaited(*burst)) {
             constexpr int later_calls_share = 4;
             const std::size_t rank = reads[{burst, 0}]++;
-            request.within = std::chrono::ceil<std::chrono::milliseconds>(
+            request.within = std::chrono::ceil<std::chrono::seconds>(
                 std::min(burst->within, within_max) / (rank == 0 ? 1 : later_calls_share));
             if (reads_back) steps.read_back(rank);
             if (reads_back && rank >= servers && offer.workload->shared_keys == 0) continue;

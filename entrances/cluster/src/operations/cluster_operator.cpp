@@ -131,6 +131,7 @@ std::string cluster_operator::change(node_change kind, node_id id) {
         std::string obstacle = obstacle_to(kind, host);
         if (obstacle.empty()) {
             shared_.operated = id;
+            state_.absent_min = std::min(state_.absent_min, shared_.absent.size());
             shared_.last_operation = self_.now();
             if (kind != node_change::join) await_other_members(host);
             if (kind == node_change::join) {

@@ -73,6 +73,7 @@ struct operator_wait {
 struct operator_state {
     std::map<node_id, machine_state> machines{};
     std::uint64_t last_order = 0;
+    std::size_t absent_min = SIZE_MAX;  ///< the fewest absent nodes before any change so far
     std::map<std::uint64_t, program_end> results{};  ///< by order, until the operator takes them
 
     std::deque<std::function<void(cluster_operator&)>>
@@ -119,9 +120,9 @@ struct operator_state {
     return *server;
 }
 
-/// Whether a node may have left the cluster. The others may need a later step to bring one back.
+/// Whether the cluster is smaller than it was. It may need a later step to bring a node back.
 [[nodiscard]] inline bool may_lack_member(const supervised_resources& shared) {
-    return shared.operations && shared.operations->ended_changes != 0 && !shared.absent.empty();
+    return shared.operations && shared.absent.size() > shared.operations->absent_min;
 }
 
 }  // namespace partita::detail

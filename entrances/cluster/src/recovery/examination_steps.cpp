@@ -124,8 +124,13 @@ class server_reader {
              ++index) {
             const workloads::call& read = reads_[index];
             shared_.last_answerer = server.node;
-            prober::answer answer = is_recorded ? prober_.call_on_record(read, server.name)
-                                                : prober_.call(read, server.name);
+            const auto ask = [&] {
+                return is_recorded ? prober_.call_on_record(read, server.name)
+                                   : prober_.call(read, server.name);
+            };
+            prober::answer answer = ask();
+            // The server that has restarted matters most, and its old connection is broken.
+            if (!answer.operation && index == first && shared_.is_verifying) answer = ask();
             if (!answer.operation) last_error_ = "`" + call_text(read) + "`, " + answer.error;
             const node_id answerer = shared_.last_answerer;
             if (!answer.operation || faulty.contains(answerer) || complete_.contains(answerer))
@@ -173,7 +178,9 @@ void verify(live_trial& trial, const cluster_layout& cluster) {
     supervised_resources& shared = resources_of(trial, cluster);
     if (shared.faults().has_lasting || trial.control()->last_fault() > trial.control()->now())
         return;
-    if (!can_verify(*cluster.workload) || shared.operated || may_lack_member(shared)) return;
+    if (!can_verify(*cluster.workload) || shared.operated || may_lack_member(shared) ||
+        shared.parameters->is("recovers", "off"))
+        return;
     server_reader reader(trial, cluster);
     reader.forget_old_calls();
     shared.is_verifying = true;

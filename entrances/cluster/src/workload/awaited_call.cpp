@@ -7,9 +7,11 @@ namespace partita::detail {
 std::optional<duration> awaited_call::pause_after_error(time_point now) {
     constexpr duration pause_min = std::chrono::milliseconds(250);
     // The first attempt may only have met a broken connection. Later ones wait for an election.
-    const duration pause = ++errors == 1 ? duration{0} : pause_min + (now - begin) / 3;
-    if (now + pause >= deadline) return std::nullopt;
-    return pause;
+    if (++errors == 1 && now < deadline) return duration{0};
+    // The last one needs some time for its answer.
+    const duration pause_max = deadline - now - pause_min;
+    if (pause_max <= duration{0}) return std::nullopt;
+    return std::min(pause_min + (now - begin) / 3, pause_max);
 }
 
 bool are_most_out(const std::vector<network_host>& servers, const current_faults& faults) {

@@ -233,18 +233,22 @@ void workload_clients::begin_next(context& self, client& caller) {
     }
     if (!is_probing_ || is_probe_recorded_)
         record_event(self, workloads::invocation_line(caller.open->request, process_of(caller)));
-    if (caller.open->request.within == duration{0} || !is_hopeless(caller, self.now()))
-        return hand_over(self, caller);
+    const char* const obstacle = obstacle_to_call(caller, self.now());
+    if (obstacle == nullptr) return hand_over(self, caller);
     caller.open->is_sent = false;
-    complete(self, caller,
-             error_answer("it was not sent, because no success was likely in its time",
-                          response_kind::fail));
+    complete(
+        self, caller,
+        error_answer(std::string("it was not sent, because ") + obstacle, response_kind::fail));
 }
 
-bool workload_clients::is_hopeless(const client& caller, time_point now) const {
+const char* workload_clients::obstacle_to_call(const client& caller, time_point now) const {
+    if (caller.open->request.within == duration{0}) return nullptr;
+    if (now >= caller.awaited.front().deadline) return "earlier calls had taken all its time";
     const current_faults faults = resources_.faults();
-    return now >= caller.awaited.front().deadline || are_most_out(workload_.servers, faults) ||
-           (faults.has_any && caller.given_up >= faults.last_change);
+    if (are_most_out(workload_.servers, faults)) return "most servers were down, halted or cut off";
+    if (faults.has_any && caller.given_up >= faults.last_change)
+        return "an earlier call had waited in vain during the same faults";
+    return nullptr;
 }
 
 /// A job may print and exit before its start returns, and so complete the call.

@@ -113,8 +113,8 @@ class workload_clients {
     /// Returns the pause before the next call.
     [[nodiscard]] duration continue_final_calls(context&, client&, workloads::call,
                                                 const operation_answer&, const history_value&);
-    /// Whether it is no use to attempt its next call with `within=`.
-    [[nodiscard]] bool is_hopeless(const client&, time_point now) const;
+    /// Why it is no use to attempt its open call with `within=`; otherwise null.
+    [[nodiscard]] const char* obstacle_to_call(const client&, time_point now) const;
     /// Returns the pause after a call with `within=`.
     [[nodiscard]] duration continue_awaited_call(context&, client&, workloads::call, bool is_ok,
                                                  bool was_sent);

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include <partita/checkers/client_history.hpp>
+#include <partita/runtime/ids.hpp>
 #include <partita/schedules/schedule.hpp>
 #include <partita/text/json.hpp>
 #include <partita/text/result.hpp>
