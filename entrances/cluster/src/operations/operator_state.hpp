@@ -13,6 +13,7 @@
 
 #include <partita/processes/process_actor.hpp>
 #include <partita/runtime/describe.hpp>
+#include <partita/trials/supervision.hpp>
 
 /// What the operator of one trial and its machines share. The operator stands in front of each
 /// machine, so its orders do not use the network, and no fault delays them.
