@@ -53,7 +53,7 @@ PARTITA_MESSAGE(impressions, by, count)
 /// The counts that changed since the last acknowledgement.
 struct news {
     std::vector<impressions> counts;
-    std::uint64_t position = 0;  ///< in the sender's log; echoed in the reply
+    std::uint64_t position = 0;  ///< in the sender's log, from origin_for(); echoed in the reply
 };
 PARTITA_MESSAGE(news, counts, position)
 /// Acknowledges `news`.
@@ -89,6 +89,7 @@ struct client_options {
     std::uint64_t threshold = 0;
     duration interval{};
     bug planted{};
+    bool tells_lives_apart = false;
 };
 
 /// One client. The overlay chooses its neighbours.
@@ -131,7 +132,9 @@ class client {
     void on_message(context& self, const heard& answer) {
         neighbour* const peer = common::lookup(neighbours_, self.sender().node);
         if (peer == nullptr || peer->incarnation != answer.life) return;
-        peer->acknowledged = std::max(peer->acknowledged, answer.position);
+        const std::uint64_t position = answer.position - origin_for(*peer);
+        if (options_.tells_lives_apart && position > log_.size()) return;
+        peer->acknowledged = std::max(peer->acknowledged, position);
     }
     /// Batches updates into one note, because each client receives updates from all clients.
     void on_message(context& self, const tell_again&) {
@@ -163,6 +166,12 @@ class client {
         node_id source;
     };
 
+    /// Each restart of either node begins a new range of positions, because late news or a late
+    /// answer can reach the next incarnation.
+    [[nodiscard]] std::uint64_t origin_for(const neighbour& peer) const {
+        constexpr std::uint64_t range = std::uint64_t{1} << 32;
+        return options_.tells_lives_apart ? (incarnation_ + peer.incarnation - 2) * range : 0;
+    }
     void learn(const impressions& update, node_id sender) {
         std::uint64_t& count = counts_.insert(update.by.bits()).value;
         if (update.count <= count) return;
@@ -170,11 +179,12 @@ class client {
         count = update.count;
         log_.push_back({update.by, sender});
     }
-    /// Sends the changes that the peer has neither acknowledged nor supplied.
+    /// Sends the changes that the peer has neither acknowledged nor supplied. After a restart, it
+    /// has lost those that it had supplied.
     void send_changes(context& self, node_id id, neighbour& peer) {
-        news update{{}, log_.size()};
+        news update{{}, origin_for(peer) + log_.size()};
         for (std::size_t i = peer.acknowledged; i < log_.size(); ++i) {
-            if (log_[i].source != id)
+            if (log_[i].source != id || (options_.tells_lives_apart && peer.incarnation > 1))
                 update.counts.push_back({log_[i].client, *counts_.find(log_[i].client.bits())});
         }
         if (!update.counts.empty()) self.send(self.peer(id), update);
@@ -267,10 +277,16 @@ application counter() {
                  "how many impressions are paid for",
                  {"9", "100", "1000", "10000", "100000"}})
         .option({"every", "2s", "how often each client shows it", {"2s", "10s", "60s"}})
+        // Stored recordings have the messages of the default.
+        .option({"incarnations",
+                 "off",
+                 "whether a restart voids what a neighbour has sent or acknowledged",
+                 {"off", "on"}})
         .option(bug::option())
         .on_start([](node& here, const settings& settings) {
             const client_options options{settings.number("threshold"),
-                                         *parse_duration(settings.value("every")), bug(settings)};
+                                         *parse_duration(settings.value("every")), bug(settings),
+                                         settings.is("incarnations", "on")};
             here.spawn<client>(client_name, options, here.incarnation());
         })
         .command({.usage = "read",

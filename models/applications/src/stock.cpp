@@ -135,7 +135,7 @@ std::vector<bug_family> all_families() {
         {payments::accounts(), fault_plan::usual(), {"payments"}, payments::bugs},
         {advertisement::counter(),
          usual_faults(milliseconds(10)),
-         {"advertisement"},
+         {"advertisement incarnations=on"},
          advertisement::bugs},
         {broadcast::to_all(),
          usual_faults(std::chrono::seconds(1)),

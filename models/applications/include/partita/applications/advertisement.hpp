@@ -18,7 +18,8 @@ namespace partita::advertisement {
 ///
 /// Properties: agree (all final counts are equal), counted (no impression is lost or counted
 /// twice), enough (the budget is exceeded by at most one impression per client incarnation; each
-/// disconnected group may reach the threshold on its own).
+/// disconnected group may reach the threshold on its own). After several restarts, the first two
+/// need `incarnations=on`.
 ///
 /// `bug=NAME` enables one of the bugs listed by `partita zoo --list`.
 [[nodiscard]] application counter();
