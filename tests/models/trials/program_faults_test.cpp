@@ -186,7 +186,8 @@ TEST_F(program_faults, a_random_search_draws_and_counts_each_kind) {
         << result.first_inconclusive->second.violation->explanation;
     for (std::size_t each = trial_tally::killed; each < trial_tally::stalled; ++each)
         EXPECT_NE(result.effects[each], 0U) << each;
-    EXPECT_GE(result.effects[trial_tally::killed] * 3, result.effects[trial_tally::crashed] * 2);
+    // All three forms weigh the same, and both `crash` and `restart` count as a power loss.
+    EXPECT_GE(result.effects[trial_tally::killed] * 2, result.effects[trial_tally::crashed]);
 }
 
 TEST_F(program_faults, a_random_search_reaches_a_power_loss_after_a_recovery) {
