@@ -77,7 +77,9 @@ class Jobs(DepthCase):
 
 class ContinuedSearches(DepthCase):
     def test_each_tries_further_points_also_after_a_new_build_elsewhere(self):
-        search = "explore", self.chain(), "--trials=60", "--continue=searches.db"
+        # Ambushes have no memory, so with them the gain is 1.4 to 1.9 times, by the seed.
+        search = ("explore", self.chain(), "--trials=60", "--without=ambushes",
+                  "--continue=searches.db")
         first = self.report(*search)
         self.assertEqual(first["digest"], self.report(*search[:-1])["digest"])
         os.mkdir("elsewhere")
