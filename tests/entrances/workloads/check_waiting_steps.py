@@ -84,6 +84,15 @@ class Verify(StoreCase):
         report = self.report("run", self.lines(file, *begin, "verify", *RESTART), code=1)
         self.assertEqual(report["violation"]["kind"], "lost element")
 
+    def test_it_has_no_effect_if_no_recovery_is_required(self):
+        steps = "op add 1", "wait 1s", *RESTART, "wait 1s", "verify", *RESTART
+        self.report("run", self.lines(self.store("0 forgets", "recovers: off"), *steps))
+
+    def test_a_shrink_cuts_the_rounds_after_it(self):
+        rounds = (*RESTART, "wait 1s", "verify") * 20
+        failing = self.lines(self.store("0 forgets"), "verify", "op add 1", "wait 1s", *rounds)
+        self.assertRegex(self.text("shrink", failing, code=1), r"after: [12] faults? and [123] ")
+
     def test_a_server_may_start_slowly_or_be_down(self):
         self.report("run", self.lines(self.store("40"), "op add 1", "wait 1s", *RESTART, "verify",
                                       "fault kill db", "verify"))
