@@ -14,6 +14,7 @@
 #include <partita/trials/violation_kinds.hpp>
 
 #include "actors/actor_sites.hpp"
+#include "command_overlap.hpp"
 #include "odds.hpp"
 #include "programs/call_sweep.hpp"
 #include "programs/search_recall.hpp"
@@ -54,17 +55,6 @@ struct trial_intent {
 };
 using shared_intent = std::shared_ptr<const trial_intent>;
 
-constexpr std::size_t usual_clients = 3;
-
-/// Returns 0 if unspecified. Background commands in the usual workload imply that overlap is safe.
-std::size_t declared_clients_of(const application& app) {
-    const bool overlaps = std::ranges::any_of(app.workload, [](const step& it) {
-        const auto* const request = std::get_if<command>(&it);
-        return request != nullptr && request->background;
-    });
-    return app.clients_most != 0 || !overlaps ? app.clients_most : usual_clients;
-}
-
 /// A search that continues others must not repeat their trials.
 std::uint64_t seed_of(const explore_options& options) {
     const std::uint64_t earlier = options.memory ? options.memory->trials : 0;
@@ -88,10 +78,7 @@ bool has_met_site(const deviation& line, const schedule& trial, const trial_repo
 class default_search final : public shape_table {
    public:
     explicit default_search(const search_setting& search)
-        : space_(search),
-          random_(seed_of(search.options)),
-          clients_(space_.times_work() && !space_.commands.empty() ? declared_clients_of(search.app)
-                                                                   : SIZE_MAX) {
+        : space_(search), random_(seed_of(search.options)) {
         if (check_fault_kind(search.app, fault_kind::stall) &&
             stall_generator::applies_to(search.plan))
             stalls_.emplace(search.app, space_.user_lines.background(), search.plan);
@@ -186,7 +173,7 @@ class default_search final : public shape_table {
         }
         trial_worth worth;
         worth.disturbs_first_start = disturbs_first_start(trial, intent->draft);
-        if (is_undeclared_overlap(trial.schedule, report)) worth.discarded_by = excuse::overlap;
+        if (overlap_.learn(trial.schedule, report)) worth.discarded_by = excuse::overlap;
         if (drawn != nullptr && report.verdict == verdict::inconclusive &&
             is_of(part::long_time, trial) && is_at_bound(report.violation.value()))
             worth.discarded_by = excuse::drawn_wait;
@@ -220,7 +207,7 @@ class default_search final : public shape_table {
         outcome.draws_commands = needs_commands(space_.app);
         outcome.starts_clients = space_.app.draw_workload != nullptr;
         outcome.draws_lengths = true;
-        outcome.overlap_violation = overlap_violation_;
+        outcome.overlap_violation = overlap_.failure();
         outcome.behaviours = pool_.sightings.size() + points_.inventory.size();
         outcome.inventory = points_.inventory.counts();
         outcome.earlier_points = points_.inventory.earlier_points();
@@ -324,7 +311,6 @@ class default_search final : public shape_table {
 
     /// Call within rc::gen::exec.
     [[nodiscard]] trial_draft dense_trial(round_options rounds, part sort) const {
-        constexpr std::uint64_t overlaps_tested = 64;
         trial_draft draft(space_);
         schedule written{
             *worlds_.any(sort == part::aged), space_.user_lines.background().steps, {}};
@@ -344,9 +330,7 @@ class default_search final : public shape_table {
         draft.keeps_evidence = sort != part::stalls && space_.times_work() &&
                                space_.offer.without_overwrites &&
                                *gen::one_in(odds::trials_per_lasting_keys);
-        draft.clients = clients_ != 0                         ? clients_
-                        : !overlap_violation_ && *gen::coin() ? usual_clients
-                                                              : 1;
+        draft.clients = overlap_.draw_clients();
         if (space_.times_work() && space_.offer.draw_calls) {
             const std::int64_t most = draft.odds->rounds_max;
             if (!is_beginning() && rounds.calm_count == 0)
@@ -364,9 +348,7 @@ class default_search final : public shape_table {
         if (is_heavy && !is_noise_first) points_.noise.add_heavy(draft);
         if (has_noise) points_.noise.add_light(draft);
         if (*gen::one_in(odds::trials_per_lasting_fault)) add_lasting_fault(space_, draft);
-        // Commands that the application has not declared to overlap must do so without faults
-        // first.
-        if (clients_ == 0 && draft.clients > 1 && overlaps_held_ < overlaps_tested) {
+        if (!overlap_.allows_faults(draft.clients)) {
             (void)draft.take_faults();
             draft.noise.clear();
         }
@@ -470,16 +452,6 @@ class default_search final : public shape_table {
         costs_.at(*trial.shape).work += work;
     }
 
-    /// Whether the trial's commands overlapped, and a trial without faults has shown that they must
-    /// not.
-    [[nodiscard]] bool is_undeclared_overlap(const schedule& input, const trial_report& report) {
-        if (clients_ != 0 || report.tally.clients < 2) return false;
-        if (fault_count(input) == 0 && report.verdict == verdict::holds) ++overlaps_held_;
-        if (fault_count(input) == 0 && report.verdict == verdict::violated && !overlap_violation_)
-            overlap_violation_ = report.violation;
-        return overlap_violation_.has_value();
-    }
-
     void credit(const trial_draft& draft, const schedule& input, const trial_report& report) {
         for (const drafted_fault& each : draft.faults()) {
             const auto* const line = std::get_if<deviation>(&each.line);
@@ -523,7 +495,7 @@ class default_search final : public shape_table {
     /// Returns whether the trial has shown something new.
     bool learn_origin(const trial_draft& draft, const drawn_trial& trial,
                       const trial_report& report) {
-        if (clients_ == 0 && report.tally.clients > 1) return false;
+        if (overlap_.is_undeclared(report.tally.clients)) return false;
         const bool has_new_sign =
             pool_.count(report, is_of(part::pool, trial) || is_of(part::recalled, trial));
         if (is_of(part::dense, trial) && is_costly(report)) return has_new_sign;
@@ -536,7 +508,7 @@ class default_search final : public shape_table {
         const auto origin =
             std::make_shared<known_trial>(known_trial{draft, measured(trial.schedule, report)});
         // No trial that builds on it may overlap more commands than are known to be safe.
-        origin->draft.clients = std::min(draft.clients, std::max<std::size_t>(clients_, 1));
+        origin->draft.clients = std::min(draft.clients, overlap_.safe_clients());
         origin->draft.learn_times(origin->measured);
         // The examination has prolonged the last fault.
         const duration end = trial.is_altered ? origin->draft.end_of_faults() : duration::max();
@@ -559,9 +531,7 @@ class default_search final : public shape_table {
     std::optional<stall_generator> stalls_;
     std::optional<call_sweep> calls_;
     std::optional<search_recall> recall_;
-    std::size_t clients_;  // 0: unknown
-    std::uint64_t overlaps_held_ = 0;
-    std::optional<violation> overlap_violation_;
+    command_overlap overlap_{space_};
     search_worlds worlds_{space_};
     std::int64_t draws_ = 0;
     std::uint64_t first_work_ = 1;

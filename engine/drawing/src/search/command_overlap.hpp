@@ -1,0 +1,33 @@
+#pragma once
+
+#include <optional>
+
+#include "search_space.hpp"
+
+namespace partita::detail {
+
+/// How many commands may run at once. If the application does not say, trials without faults show
+/// whether several may.
+class command_overlap {
+   public:
+    explicit command_overlap(const search_space&);
+
+    /// Call within rc::gen::exec.
+    [[nodiscard]] std::size_t draw_clients() const;
+    [[nodiscard]] std::size_t safe_clients() const { return std::max<std::size_t>(declared_, 1); }
+    [[nodiscard]] bool is_undeclared(std::size_t clients) const {
+        return declared_ == 0 && clients > 1;
+    }
+    /// Whether a trial with that many may have faults by now.
+    [[nodiscard]] bool allows_faults(std::size_t clients) const;
+    /// Returns whether the trial's commands overlapped, although they are known to fail then.
+    [[nodiscard]] bool learn(const schedule&, const trial_report&);
+    [[nodiscard]] const std::optional<violation>& failure() const { return failure_; }
+
+   private:
+    std::size_t declared_;  // 0: unknown
+    std::uint64_t held_ = 0;
+    std::optional<violation> failure_;
+};
+
+}  // namespace partita::detail
