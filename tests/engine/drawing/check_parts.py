@@ -6,6 +6,7 @@ import unittest
 from cluster_case import ClusterCase, write
 
 # A set in a file. It syncs a second after a write, and can break when it is old.
+# An empty request rewrites the file in place.
 STORE = """import json, os, select, socket, time
 log, start, due = open('log', 'a+', buffering=1), time.time(), None
 os.fsync(os.open('.', 0))
@@ -20,6 +21,10 @@ while True:
     if not select.select([server], [], [], 0.25 if due else None)[0]:
         continue
     data, peer = server.recvfrom(99999)
+    if data.isspace():
+        log.truncate(0)
+        print(*values, file=log)
+        continue
     call = json.loads(data)
     if call['f'] == 'add':
         values.append(call['value'])
@@ -199,6 +204,15 @@ class AgedSearches(PartCase):
         report = self.report("explore", self.store("faults: kill", age=3600), "--trials=2000",
                              "--no-shrink", code=1)
         self.assertIn("aged-minutes", report["schedule"]["application"]["parameters"])
+
+
+class Transitions(PartCase):
+    def test_a_search_kills_a_server_at_each_step_of_an_admin_command(self):
+        file = self.store("faults: kill", "admin compact: bash -c 'echo > /dev/udp/db/7'")
+        others = (f"--without={it}" for it in ("ambushes", "noise", "sweep", "pool"))
+        report = self.report("explore", file, "--trials=2000", "--no-shrink", *others, code=1)
+        self.assertEqual((report["found_by"], report["violation"]["kind"]),
+                         ("transitions", "lost element"))
 
 
 class Clients(PartCase):

@@ -23,6 +23,7 @@
 #include "rounds.hpp"
 #include "search_gaps.hpp"
 #include "search_worlds.hpp"
+#include "transition_sweep.hpp"
 #include "trial_pool.hpp"
 
 namespace partita::detail {
@@ -40,10 +41,12 @@ enum class part : std::uint8_t {
     aged,
     first_start,
     calls,
+    transitions,
     recalled
 };
-constexpr std::array<std::string_view, 9> part_names{
-    "dense", "sweep", "pool", "stalls", "long", "aged", "first-start", "calls", "recalled"};
+constexpr std::array<std::string_view, 10> part_names{
+    "dense", "sweep",       "pool",  "stalls",      "long",
+    "aged",  "first-start", "calls", "transitions", "recalled"};
 
 /// What the search needs to know when a trial has run.
 struct trial_intent {
@@ -52,6 +55,7 @@ struct trial_intent {
     bool is_ageing = false;
     std::optional<sweep_turn> turn{};
     std::optional<std::uint64_t> recalled{};
+    std::optional<staged_transition> staged{};
 };
 using shared_intent = std::shared_ptr<const trial_intent>;
 
@@ -141,8 +145,9 @@ class default_search final : public shape_table {
         trial.shape = chosen;
         // A fault at a call has one turn, and a restart would end the wait that it has caused.
         // An earlier failure must run as it was.
-        trial.is_examinable = !has_failed && (!is_of(part::calls, trial) ||
-                                              space_.options.examined_percent.has_value());
+        trial.is_examinable =
+            trial.is_examinable && !has_failed &&
+            (!is_of(part::calls, trial) || space_.options.examined_percent.has_value());
         return trial;
     }
 
@@ -198,7 +203,7 @@ class default_search final : public shape_table {
                                !worth.disturbs_first_start && !worth.discarded_by &&
                                (report.verdict == verdict::holds || drawn == nullptr) &&
                                !space_.forms.empty();
-        if (is_origin) worth.is_fresh = learn_origin(intent->draft, trial, report);
+        if (is_origin) worth.is_fresh = learn_origin(*intent, trial, report);
         builds_on_trials = has_faults();
         return worth;
     }
@@ -282,6 +287,8 @@ class default_search final : public shape_table {
                 return has_faults() || !has_stalls ? odds::dense_share : 0;
             case part::sweep:
                 return points_.has_points(false) ? aimed_share(odds::sweep_share) : 0;
+            case part::transitions:
+                return has_faults() && transitions_.has_turn(all_.work) ? 2 * odds::dense_share : 0;
             case part::aged:
                 return worlds_.has_aged() ? odds::aged_share : 0;
             case part::pool:
@@ -412,6 +419,10 @@ class default_search final : public shape_table {
             ++origin.turns;
             return {*mutation_of(space_, points_, origin)};
         }
+        if (sort == part::transitions) {
+            if (auto turn = transitions_.take_turn(all_.work, *worlds_.most_varied()))
+                return {.draft = std::move(turn->draft), .staged = std::move(turn->staged)};
+        }
         if (sort == part::stalls) return {{space_, stalled_trial()}};
         if (sort == part::calls) {
             auto [turn, lines] = calls_->has_single() ? calls_->take_single() : calls_->take_pair();
@@ -433,6 +444,7 @@ class default_search final : public shape_table {
 
     [[nodiscard]] static drawn_trial completed(trial_intent intent) {
         drawn_trial trial{.schedule = intent.draft.to_schedule(), .keeps_calls = true};
+        trial.is_examinable = !intent.staged;
         trial.needs_restart = intent.draft.needs_restart;
         trial.intent = std::make_shared<const trial_intent>(std::move(intent));
         return trial;
@@ -493,14 +505,15 @@ class default_search final : public shape_table {
     }
 
     /// Returns whether the trial has shown something new.
-    bool learn_origin(const trial_draft& draft, const drawn_trial& trial,
+    bool learn_origin(const trial_intent& intent, const drawn_trial& trial,
                       const trial_report& report) {
+        const trial_draft& draft = intent.draft;
         if (overlap_.is_undeclared(report.tally.clients)) return false;
         const bool has_new_sign =
             pool_.count(report, is_of(part::pool, trial) || is_of(part::recalled, trial));
         if (is_of(part::dense, trial) && is_costly(report)) return has_new_sign;
         if (all_.work + (has_new_sign ? odds::reading_credit : 0) < next_measurement_ &&
-            !is_of(part::first_start, trial) && !is_of(part::recalled, trial))
+            !intent.staged && !is_of(part::first_start, trial) && !is_of(part::recalled, trial))
             return has_new_sign;
         next_measurement_ =
             std::max(next_measurement_, all_.work - std::min(all_.work, report.work)) +
@@ -517,6 +530,7 @@ class default_search final : public shape_table {
         });
         if (calls_ && all_.trials == 1) calls_->learn_world({origin, &origin->measured});
         gaps_.learn(origin->measured);
+        transitions_.learn(origin, intent.staged);
         pool_.keep(origin);
         return points_.learn(origin) || has_new_sign;
     }
@@ -532,6 +546,7 @@ class default_search final : public shape_table {
     std::optional<call_sweep> calls_;
     std::optional<search_recall> recall_;
     command_overlap overlap_{space_};
+    transition_sweep transitions_{space_, overlap_.safe_clients()};
     search_worlds worlds_{space_};
     std::int64_t draws_ = 0;
     std::uint64_t first_work_ = 1;
@@ -552,8 +567,8 @@ std::unique_ptr<shape_table> shapes_of(const search_setting& search) {
 }  // namespace partita::detail
 
 std::vector<std::string> partita::search_parts() {
-    return {"pace",  "verify", "ambushes", "majority", "noise",
-            "sweep", "pool",   "stalls",   "long",     "aged"};
+    return {"pace", "verify", "ambushes", "majority", "noise",      "sweep",
+            "pool", "stalls", "long",     "aged",     "transitions"};
 }
 
 bool partita::can_continue_searches(const application&) { return true; }

@@ -36,6 +36,8 @@ inline constexpr std::int64_t work_per_trial = 1'500;
 inline constexpr std::int64_t work_per_read_site = 24;
 /// A rare trial is read at once, and this much later work pays for it.
 inline constexpr std::int64_t reading_credit = 400'000;
+/// Dense trials make nine tenths of their finds within this work. Sweeps of transitions follow it.
+inline constexpr std::int64_t early_work = 17'500'000;
 /// Bugs of several faults have taken this long to show, with nothing new before them.
 inline constexpr std::int64_t saturation_work = 100'000'000;
 
@@ -43,8 +45,6 @@ inline constexpr std::int64_t saturation_work = 100'000'000;
 
 /// A boot shows little that is new.
 inline constexpr std::int64_t work_per_boot_work = 8;
-/// Most bugs show in a new system within this work, which is about a minute.
-inline constexpr std::int64_t work_before_ageing = 70'000'000;
 /// An ageing finds nothing itself. Each is about this many times as long as the last.
 inline constexpr std::int64_t work_per_ageing_work = 4;
 /// Enough to fill logs and caches. Each later check reads all of them.

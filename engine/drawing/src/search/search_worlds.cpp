@@ -6,7 +6,12 @@
 
 namespace partita::detail {
 
-using namespace std::chrono_literals;
+namespace {
+
+/// The first ageing has only these, to show what a minute costs.
+constexpr std::uint64_t gauged_minutes = 2;
+
+}  // namespace
 
 search_worlds::search_worlds(const search_space& space)
     : space_(space), usual_(space.undisturbed.application) {
@@ -20,17 +25,10 @@ void search_worlds::learn(const trial_report& report) {
     const std::uint64_t work = 1 + report.work - report.tally.setup_work;
     if (!setup_work_) setup_work_ = report.tally.setup_work;
     work_ += work;
-    const std::vector<duration>& times = report.tally.timeline.step_times;
-    // The times of an aged trial include its set-up.
-    if (report.verdict != verdict::holds || report.tally.setup_work > 2 * *setup_work_ ||
-        times.empty())
-        return;
+    if (report.verdict != verdict::holds || report.tally.setup_work > 2 * *setup_work_) return;
     std::uint64_t calls = 1;
     for (const function_outcomes& each : report.tally.operations) calls += each.ok;
     work_per_call_ = std::min(work_per_call_, 1 + work / calls);
-    work_per_minute_ =
-        std::min(work_per_minute_,
-                 1 + work * (1min / 1s) / static_cast<std::uint64_t>(1 + times.back() / 1s));
 }
 
 void search_worlds::note(application_reference world) {
@@ -74,6 +72,16 @@ rc::Gen<application_reference> search_worlds::any(bool is_aged) const {
     });
 }
 
+rc::Gen<application_reference> search_worlds::most_varied() const {
+    return rc::gen::exec([this] {
+        application_reference world =
+            std::ranges::max(booted_, {}, [this](const auto& it) { return weight_of(it); });
+        for (const auto& [name, values] : space_.app.varied_values)
+            world.parameters.emplace(name, gen::pick(values));
+        return world;
+    });
+}
+
 bool search_worlds::can_age() const {
     return space_.app.prologue && space_.is_free(aged_updates_parameter) &&
            space_.is_free(aged_minutes_parameter);
@@ -83,21 +91,36 @@ std::optional<application_reference> search_worlds::take_ageing() {
     if (work_ < next_ageing_ || !can_age() || space_.is_off("aged") ||
         !space_.undisturbed.deviations.empty())
         return std::nullopt;
+    const auto aged_by = [this](std::uint64_t updates, std::uint64_t minutes) {
+        application_reference world = usual_;
+        world.parameters.emplace(aged_updates_parameter, std::to_string(updates));
+        world.parameters.emplace(aged_minutes_parameter, std::to_string(minutes));
+        return world;
+    };
+    if (work_per_minute_ == 0) {
+        next_ageing_ = UINT64_MAX;
+        return aged_by(0, gauged_minutes);
+    }
     const std::uint64_t budget = work_ / odds::work_per_ageing_work;
     const std::uint64_t updates_max = space_.offer.draw_calls ? odds::aged_updates_max : 0;
-    const std::uint64_t minutes =
-        std::min<std::uint64_t>(odds::aged_minutes_max, budget / 2 / work_per_minute_);
+    // Most timers that matter need all the minutes, so those may take the updates' half too.
+    const std::uint64_t minutes = odds::aged_minutes_max * work_per_minute_ <= budget
+                                      ? odds::aged_minutes_max
+                                      : budget / 2 / work_per_minute_;
     const std::uint64_t updates =
         std::min(updates_max, (budget - minutes * work_per_minute_) / work_per_call_);
     const bool is_last = updates == updates_max && std::cmp_equal(minutes, odds::aged_minutes_max);
     next_ageing_ = is_last ? UINT64_MAX : work_ * odds::work_per_ageing_work;
-    application_reference world = usual_;
-    world.parameters.emplace(aged_updates_parameter, std::to_string(updates));
-    world.parameters.emplace(aged_minutes_parameter, std::to_string(minutes));
-    return world;
+    return aged_by(updates, minutes);
 }
 
 void search_worlds::learn_ageing(const application_reference& world, const trial_report& report) {
+    if (report.verdict == verdict::holds && work_per_minute_ == 0) {
+        const std::uint64_t work = report.tally.setup_work;
+        work_per_minute_ = 1 + (work - std::min(work, setup_work_.value())) / gauged_minutes;
+        next_ageing_ = work_;
+        return;
+    }
     if (report.verdict == verdict::holds) {
         aged_ = world;
         return;

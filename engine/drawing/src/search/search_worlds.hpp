@@ -20,6 +20,8 @@ class search_worlds {
     void note(application_reference);
     /// `is_aged` requires has_aged(). The result is valid until the next change of this.
     [[nodiscard]] rc::Gen<application_reference> any(bool is_aged) const;
+    /// The same for one in which no declared value is the usual one.
+    [[nodiscard]] rc::Gen<application_reference> most_varied() const;
 
     /// An older world than the last, if one is due. Its first trial must have no fault.
     [[nodiscard]] std::optional<application_reference> take_ageing();
@@ -36,12 +38,11 @@ class search_worlds {
     application_reference usual_;
     std::vector<application_reference> booted_;
     std::uint64_t boots_ = 0;
-    std::optional<std::uint64_t> setup_work_;  // of the first trial
-    std::uint64_t work_ = 0;                   // without set-ups
-    // The least that any trial has shown.
-    std::uint64_t work_per_call_ = UINT64_MAX;
-    std::uint64_t work_per_minute_ = UINT64_MAX;
-    std::uint64_t next_ageing_ = odds::work_before_ageing;
+    std::optional<std::uint64_t> setup_work_;   // of the first trial
+    std::uint64_t work_ = 0;                    // without set-ups
+    std::uint64_t work_per_call_ = UINT64_MAX;  // the least that any trial has shown
+    std::uint64_t work_per_minute_ = 0;         // 0: not yet gauged
+    std::uint64_t next_ageing_ = odds::early_work * odds::work_per_ageing_work;
     std::optional<application_reference> aged_;
     std::string ageing_failure_;
 };
