@@ -241,6 +241,15 @@ result<void> check_placeholders(const cluster_line& line, const workloads::opera
 
 // ---- the whole ----
 
+/// The weak levels tell writes apart by their values, which a removal lacks.
+bool can_check(const history_checker& checker, const workloads::operation& operation) {
+    if (operation.is_required || !operation.is_removal) return true;
+    client_operation call;
+    call.function = operation.function;
+    call.key = history_value(std::int64_t{0});
+    return checker.check({call}, {}).has_value();
+}
+
 result<void> complete_functions(workload_draft& draft) {
     cluster_workload& workload = draft.workload;
     const word_list selected = std::exchange(workload.repertoire.functions, {});
@@ -254,6 +263,11 @@ result<void> complete_functions(workload_draft& draft) {
         }
         if (each.is_required && !selected.empty() && !is_selected)
             return refuse_workload("functions: the workload needs " + function);
+        if (!can_check(*workload.checker, each)) {
+            if (!is_selected) continue;
+            return refuse_workload("functions: the level " + workload.checker->consistency +
+                                   " cannot check " + function);
+        }
         if (is_available && (selected.empty() || is_selected))
             workload.repertoire.functions.push_back(function);
     }
