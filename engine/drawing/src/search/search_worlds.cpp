@@ -91,15 +91,15 @@ std::optional<application_reference> search_worlds::take_ageing() {
     if (work_ < next_ageing_ || !can_age() || space_.is_off("aged") ||
         !space_.undisturbed.deviations.empty())
         return std::nullopt;
-    const auto aged_by = [this](std::uint64_t updates, std::uint64_t minutes) {
-        application_reference world = usual_;
+    const auto aged_by = [](application_reference world, std::uint64_t updates,
+                            std::uint64_t minutes) {
         world.parameters.emplace(aged_updates_parameter, std::to_string(updates));
         world.parameters.emplace(aged_minutes_parameter, std::to_string(minutes));
         return world;
     };
     if (work_per_minute_ == 0) {
         next_ageing_ = UINT64_MAX;
-        return aged_by(0, gauged_minutes);
+        return aged_by(space_.undisturbed.application, 0, gauged_minutes);
     }
     const std::uint64_t budget = work_ / odds::work_per_ageing_work;
     const std::uint64_t updates_max = space_.offer.draw_calls ? odds::aged_updates_max : 0;
@@ -111,14 +111,17 @@ std::optional<application_reference> search_worlds::take_ageing() {
         std::min(updates_max, (budget - minutes * work_per_minute_) / work_per_call_);
     const bool is_last = updates == updates_max && std::cmp_equal(minutes, odds::aged_minutes_max);
     next_ageing_ = is_last ? UINT64_MAX : work_ * odds::work_per_ageing_work;
-    return aged_by(updates, minutes);
+    return aged_by(usual_, updates, minutes);
 }
 
 void search_worlds::learn_ageing(const application_reference& world, const trial_report& report) {
     if (report.verdict == verdict::holds && work_per_minute_ == 0) {
         const std::uint64_t work = report.tally.setup_work;
         work_per_minute_ = 1 + (work - std::min(work, setup_work_.value())) / gauged_minutes;
-        next_ageing_ = work_;
+        // Sooner if the search can then pay for all minutes.
+        next_ageing_ = odds::work_per_ageing_work *
+                       std::clamp<std::uint64_t>(odds::aged_minutes_max * work_per_minute_,
+                                                 odds::early_work / 2, odds::early_work);
         return;
     }
     if (report.verdict == verdict::holds) {

@@ -42,7 +42,7 @@ class search_worlds {
     std::uint64_t work_ = 0;                    // without set-ups
     std::uint64_t work_per_call_ = UINT64_MAX;  // the least that any trial has shown
     std::uint64_t work_per_minute_ = 0;         // 0: not yet gauged
-    std::uint64_t next_ageing_ = odds::early_work * odds::work_per_ageing_work;
+    std::uint64_t next_ageing_ = odds::early_work;
     std::optional<application_reference> aged_;
     std::string ageing_failure_;
 };
