@@ -36,7 +36,8 @@ TEST(transition_sweep, takes_a_few_files_of_one_class) {
 }
 
 TEST(transition_sweep, leaves_out_unchanged_files_and_other_nodes) {
-    EXPECT_THAT(swept_seconds(2, {"write log", "sync settings", "sync log"}), ElementsAre(3));
+    EXPECT_THAT(swept_seconds(2, {"write log", "sync settings", "sync log", "sync ."}),
+                ElementsAre(3, 4));
     EXPECT_THAT(swept_seconds(1, {"write log"}, node_id("n2")), ElementsAre());
 }
 

@@ -45,10 +45,13 @@ bool take_out(const search_space& space, trial_draft& draft, const fault_form* f
 /// Writes one transition into a draft without steps. Use it once, within rc::gen::exec.
 class transition_writer {
    public:
-    using turn = transition_sweep::turn;
+    /// Nothing if the plan does not allow it.
+    using turn = std::optional<transition_sweep::turn>;
 
     transition_writer(const search_space& space, trial_draft draft)
         : space_(space), draft_(std::move(draft)) {
+        if (const auto& servers = space.offer.servers; !servers.empty())
+            std::erase_if(nodes_, [&](node_id it) { return std::ranges::count(servers, it) == 0; });
         gen::shuffle(nodes_);
         add_work();
     }
@@ -66,10 +69,9 @@ class transition_writer {
     /// The last of them is the transition.
     turn change(std::span<const command> changes) {
         for (const command& each : changes) {
-            draft_.work.steps.emplace(now_, await_step{});
-            if (space_.offer.ready_step) draft_.work.steps.emplace(now_, *space_.offer.ready_step);
+            await_end();
             now_ += rest_;
-            (void)draft_.add_change(now_, each);
+            if (!draft_.add_change(now_, each)) return std::nullopt;
             now_ += 1ms;
         }
         return finish({now_ - 1ms, space_.offer.changed_node(changes.back()).value()});
@@ -77,19 +79,28 @@ class transition_writer {
 
     turn comeback() {
         const std::span<const node_id> nodes = nodes_;
-        const std::size_t minority = space_.minority();
+        if (nodes.empty()) return std::nullopt;
+        const std::size_t minority = std::min(space_.minority(), (nodes.size() - 1) / 2);
         const fault_form* const form = ending_form(space_);
-        const duration loss = std::exchange(now_, now_ + rest_);
+        if (!take_out(space_, draft_, form, nodes.first(1), {now_, now_ + rest_ + rest_ / 4}) ||
+            !draft_.faults().back().length)
+            return std::nullopt;
+        // The file may have chosen another length.
+        const duration end = draft_.end_of_faults();
+        now_ = std::max(end - rest_ / 4, (now_ + end) / 2);
         add_work();
-        (void)take_out(space_, draft_, form, nodes.first(1), {loss, now_});
+        now_ = end;
         (void)take_out(space_, draft_, form, nodes.subspan(1, minority), {now_, now_ + rest_});
         const auto others = nodes.last(minority);
         return finish({now_, nodes.front(), {others.begin(), others.end()}});
     }
 
     turn full_stop() {
-        (void)take_out(space_, draft_, space_.hardest_form(), nodes_, {now_, now_ + 1ms});
-        return finish({now_ + 1ms});
+        for (const fault_form* const form : {space_.hardest_form(), ending_form(space_)}) {
+            if (take_out(space_, draft_, form, nodes_, {now_, now_ + 1ms}))
+                return finish({now_ + 1ms});
+        }
+        return std::nullopt;
     }
 
    private:
@@ -101,8 +112,16 @@ class transition_writer {
         }
     }
 
-    turn finish(staged_transition staged) {
-        draft_.work.length = now_ + rest_;
+    void await_end() {
+        draft_.work.steps.emplace(now_, await_step{});
+        if (space_.offer.ready_step) draft_.work.steps.emplace(now_, *space_.offer.ready_step);
+    }
+
+    transition_sweep::turn finish(staged_transition staged) {
+        // The sites during a step share its time, so a plain wait gives most of them their own.
+        now_ = std::max(now_ + rest_, draft_.end_of_faults()) + 1ms;
+        await_end();
+        draft_.work.length = now_ + space_.period;
         work_.finish();
         return {std::move(draft_), std::move(staged)};
     }
@@ -130,7 +149,7 @@ std::vector<const moment*> places_in(const staged_transition& staged,
     // Numbered files are of one class, even if one is a table and the next its index.
     constexpr std::size_t files_max = 3;
     std::set<std::uint64_t> usual;
-    std::set<std::string_view> changed;
+    std::set<std::string_view> changed{"."};  // the sync of any directory has that name
     std::map<std::uint64_t, std::set<std::string_view>> taken;
     std::vector<const moment*> places;
     for (const moment& each : trial) {
@@ -154,13 +173,23 @@ bool transition_sweep::has_turn(std::uint64_t work) const {
     return (has_files_ && work >= next_pass_) || !unstaged_.empty() || !targets_.empty();
 }
 
+void transition_sweep::report(explore_outcome& outcome) const {
+    if (!has_files_) return;
+    if (passes_ == 0 || (passes_ == 1 && !unstaged_.empty())) {
+        outcome.left_out.emplace_back("sweeps of transitions");
+    } else if (passes_ == 1 && !targets_.empty()) {
+        outcome.left_out.push_back(std::to_string(targets_.size()) +
+                                   " of the faults in transitions");
+    }
+}
+
 void transition_sweep::stage_all(const application_reference& world) {
     trial_odds own = **odds_in(space_);
     own.is_paced = false;
     own.scale = rest_in(space_) / 2;
     own.rounds_per_admin = 0;
     own.calls.only_updates = own.calls.has_few_clients = true;
-    if (std::exchange(is_first_pass_, false)) {
+    if (++passes_ == 1) {
         own.round_calls = odds::read_back_calls;
         own.calls.size_max = 0;
     }
@@ -170,24 +199,26 @@ void transition_sweep::stage_all(const application_reference& world) {
     blank.clients = clients_;
     blank.odds = std::make_shared<const trial_odds>(std::move(own));
     const auto writer = [&] { return transition_writer(space_, blank); };
-    if (space_.nodes.size() > 1) unstaged_.push_back(writer().comeback());
-    unstaged_.push_back(writer().full_stop());
+    const auto add = [this](std::optional<turn> next) {
+        if (next) unstaged_.push_back(std::move(*next));
+    };
+    if (space_.nodes.size() > 1) add(writer().comeback());
+    add(writer().full_stop());
     // The offer only draws its steps, so it is asked until each is very likely to have come.
     const cluster_offer& offer = space_.offer;
     random_source random(*gen::seed());
     std::set<std::string> commands;
     std::set<std::string> changes;
-    for (std::size_t left = 16 * offer.operations.size(); left > 0; --left) {
+    for (std::size_t left = 64 * offer.operations.size(); left > 0; --left) {
         if (offer.draw_admin) {
             const command request = offer.draw_admin(gen::pick(offer.servers), random);
-            if (commands.insert(request.arguments.front()).second)
-                unstaged_.push_back(writer().admin(request));
+            if (commands.insert(request.arguments.front()).second) add(writer().admin(request));
         }
         if (!offer.draw_changes) continue;
         const std::vector<command> steps = offer.draw_changes(random);
         for (std::size_t count = 1; count <= std::min<std::size_t>(steps.size(), 2); ++count) {
             if (changes.insert(steps[count - 1].name).second)
-                unstaged_.push_back(writer().change(std::span(steps).first(count)));
+                add(writer().change(std::span(steps).first(count)));
         }
     }
 }

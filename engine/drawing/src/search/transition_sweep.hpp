@@ -40,6 +40,7 @@ class transition_sweep {
     [[nodiscard]] std::optional<turn> take_turn(std::uint64_t work, const application_reference&);
     /// Call for each measured trial that holds.
     void learn(const shared_origin&, const std::optional<staged_transition>&);
+    void report(explore_outcome&) const;
 
    private:
     struct target {
@@ -59,7 +60,7 @@ class transition_sweep {
     std::vector<turn> unstaged_;
     std::vector<target> targets_;
     std::uint64_t next_pass_ = odds::early_work;
-    bool is_first_pass_ = true;
+    std::uint64_t passes_ = 0;  // that have begun
 };
 
 }  // namespace partita::detail
