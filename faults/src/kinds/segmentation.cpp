@@ -49,7 +49,9 @@ constexpr std::array segmentation_sentences{
     fault_sentence{"join", "", " receives the next two packets as one"}};
 
 bool suits_received_data(const moment& place) {
-    return suits_stream_data(place) && place.site.parts().is_at_receive();
+    // A site may have the name of its request in place of the packet's type.
+    const bool is_named = place.connection != 0 && (place.begins_request || place.begins_reply);
+    return (is_named || suits_stream_data(place)) && place.site.parts().is_at_receive();
 }
 
 placed_fault place_segmentation(const placement_draw& draw) {

@@ -6,7 +6,6 @@ import unittest
 from cluster_case import ClusterCase, write
 
 # A set in a file. It syncs a second after a write, and can break when it is old.
-# An empty request rewrites the file in place.
 STORE = """import json, os, select, socket, time
 log, start, due = open('log', 'a+', buffering=1), time.time(), None
 os.fsync(os.open('.', 0))
@@ -21,10 +20,6 @@ while True:
     if not select.select([server], [], [], 0.25 if due else None)[0]:
         continue
     data, peer = server.recvfrom(99999)
-    if data.isspace():
-        log.truncate(0)
-        print(*values, file=log)
-        continue
     call = json.loads(data)
     if call['f'] == 'add':
         values.append(call['value'])
@@ -207,15 +202,31 @@ class AgedSearches(PartCase):
 
 
 class Transitions(PartCase):
-    def test_a_search_kills_a_server_at_each_step_of_an_admin_command(self):
-        file = self.store("faults: kill", "admin compact: bash -c 'echo > /dev/udp/db/7'")
+    def test_a_search_kills_a_server_at_the_end_of_a_slow_admin_command(self):
+        # This part begins after much work, and opening a file counts as much.
+        file = self.cluster(
+            "setup db: sh -c 'echo 1 > data; mkfifo ask'",
+            "node db: sh -c 'test -s data && date > started && while cat ask; do date > data; done'",
+            "client: perl -e 'open(FILE, q(/bin/sh)) for 1..4000; sleep 5'",
+            "admin rewrite: --local sh -c 'sleep 15; echo 1<> ask'", "faults: kill")
         others = (f"--without={it}" for it in ("ambushes", "noise", "sweep", "pool"))
-        report = self.report("explore", file, "--trials=2000", "--no-shrink", *others, code=1)
+        search = "explore", file, "--no-shrink", *others
+        self.assertIn("transitions", self.text(*search, "--trials=3", "--verbose"))
+        report = self.report(*search, "--trials=200", code=1)
         self.assertEqual((report["found_by"], report["violation"]["kind"]),
-                         ("transitions", "lost element"))
+                         ("transitions", "server exited"))
 
 
 class Clients(PartCase):
+    def test_a_level_that_cannot_check_a_delete_gets_none(self):
+        def account(level, code=0):
+            file = self.cluster(f"workload: kv {level}", "op put: sh -c 'echo ${value} > ${key}'",
+                                "op get: sh -c 'cat ${key}; true'", "op delete: rm -f ${key}")
+            return self.text("run", file, code=code)
+        self.assertIn("op delete", account("sequential"))
+        self.assertNotIn("op delete", account("causal"))
+        self.assertIn("cannot check delete", account("causal functions=put,get,delete", code=2))
+
     def test_a_search_starts_the_adapters_in_the_set_up(self):
         file = self.store("faults: kill")
         dense = next(it for it in self.trials(file, "--trials=6") if it["shape"] == "dense")

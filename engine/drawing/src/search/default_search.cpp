@@ -119,7 +119,7 @@ class default_search final : public shape_table {
 
     drawn_trial draw() override {
         constexpr std::uint64_t whole = std::uint64_t{1} << 40;
-        ++draws_;
+        ++space_.draws;
         if (auto world = worlds_.take_ageing()) {
             trial_draft draft(space_, space_.user_lines.background());
             draft.world = std::move(*world);
@@ -218,6 +218,7 @@ class default_search final : public shape_table {
         outcome.earlier_points = points_.inventory.earlier_points();
         gaps_.report(outcome);
         worlds_.report(outcome);
+        if (has_faults()) transitions_.report(outcome);
         outcome.growth_max = growth_max_;
         report_stalls(outcome);
         // A bug that needs several faults often shows nothing new until it fails.
@@ -270,8 +271,14 @@ class default_search final : public shape_table {
         return (is_of(part::first_start, trial) || is_recalled) && !draft.faults().empty();
     }
     /// A bug that needs one plain fault should show in a trial that is quick to shrink.
-    [[nodiscard]] bool is_beginning() const { return draws_ <= odds::rounds_min; }
+    [[nodiscard]] bool is_beginning() const { return space_.draws <= odds::rounds_min; }
     [[nodiscard]] bool has_faults() const { return points_.inventory.size() != 0; }
+
+    /// Its usual share would leave even the few points of a small start untried.
+    [[nodiscard]] bool is_first_start_overdue() const {
+        const shape_counts& own = costs_.at(static_cast<std::size_t>(part::first_start));
+        return space_.draws >= odds::rounds_max && std::cmp_less(own.trials, odds::first_trials);
+    }
 
     /// Of a part whose trials aim at one place.
     [[nodiscard]] std::uint64_t aimed_share(std::uint64_t usual) const {
@@ -304,8 +311,9 @@ class default_search final : public shape_table {
             case part::first_start:
                 if (!has_faults() || !(points_.has_points(true) || !first_starts_.empty()))
                     return 0;
-                return aimed_share(space_.options.judges_first_start ? odds::sweep_share
-                                                                     : odds::first_start_share);
+                return aimed_share(space_.options.judges_first_start || is_first_start_overdue()
+                                       ? odds::sweep_share
+                                       : odds::first_start_share);
             case part::calls:
                 return calls_ && (calls_->has_single() || calls_->has_pair()) ? odds::call_share
                                                                               : 0;
@@ -377,7 +385,8 @@ class default_search final : public shape_table {
                                   ? odds::rounds_max
                                   : 2 * static_cast<std::int64_t>(space_.commands_max);
             return dense_trial(
-                {.count = is_beginning() ? draws_ : *gen::magnitude(odds::rounds_min, most)}, sort);
+                {.count = is_beginning() ? space_.draws : *gen::magnitude(odds::rounds_min, most)},
+                sort);
         });
     }
 
@@ -422,6 +431,7 @@ class default_search final : public shape_table {
         if (sort == part::transitions) {
             if (auto turn = transitions_.take_turn(all_.work, *worlds_.most_varied()))
                 return {.draft = std::move(turn->draft), .staged = std::move(turn->staged)};
+            return {{space_, space_.user_lines.background()}};
         }
         if (sort == part::stalls) return {{space_, stalled_trial()}};
         if (sort == part::calls) {
@@ -548,7 +558,6 @@ class default_search final : public shape_table {
     command_overlap overlap_{space_};
     transition_sweep transitions_{space_, overlap_.safe_clients()};
     search_worlds worlds_{space_};
-    std::int64_t draws_ = 0;
     std::uint64_t first_work_ = 1;
     std::uint32_t growth_max_ = 1;
     std::uint64_t dense_faults_ = 0;

@@ -81,7 +81,8 @@ struct search_space : search_setting {
     std::vector<fault_kind> hidden_kinds;  ///< allowed, but TCP would undo them
 
     const class site_noise* noise = nullptr;
-    duration period{0};  ///< of the most frequent event, which is usually a heartbeat
+    std::int64_t draws = 0;  ///< of trials
+    duration period{0};      ///< of the most frequent event, which is usually a heartbeat
     struct round_costs {
         std::uint64_t work = 0;
         std::uint64_t rounds = 0;

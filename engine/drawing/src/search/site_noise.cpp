@@ -69,7 +69,7 @@ site_noise::series* site_noise::series_of(const site_class& name, const moment& 
     for (std::size_t index = 0; index < space_.forms.size(); ++index) {
         const fault_form& form = space_.forms[index];
         if (!form.suits(place) || !type.forms.insert(index).second) continue;
-        if (is_light(form) && !form.actions.empty()) {
+        if (is_light(form) && (!form.actions.empty() || form.kind == fault_kind::segmentation)) {
             light_[index].push_back({&type, &form});
         } else if (form.interrupts() || !form.actions.empty()) {
             const bool is_main = trials_ == 1 && is_at_disk(place);
@@ -211,6 +211,8 @@ void site_noise::add_light(trial_draft& draft, std::span<const moment> earlier) 
     const ordinals counts(earlier);
     for (const auto& [index, sources] : light_) {
         const fault_kind kind = space_.forms[index].kind;
+        // Few programs mind these, so they wait until the usual faults have had their turn.
+        if (kind == fault_kind::segmentation && space_.draws < odds::rounds_max) continue;
         // These two leave nodes with different knowledge.
         const bool is_usual =
             kind == fault_kind::omission ||
