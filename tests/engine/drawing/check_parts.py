@@ -206,7 +206,7 @@ class Transitions(PartCase):
         # This part begins after much work, and opening a file counts as much.
         file = self.cluster(
             "setup db: sh -c 'echo 1 > data; mkfifo ask'",
-            "node db: sh -c 'test -s data && date > started && while cat ask; do date > data; done'",
+            "node db: sh -c 'test -s data && date > up && while cat ask; do date > data; done'",
             "client: perl -e 'open(FILE, q(/bin/sh)) for 1..4000; sleep 5'",
             "admin rewrite: --local sh -c 'sleep 15; echo 1<> ask'", "faults: kill")
         others = (f"--without={it}" for it in ("ambushes", "noise", "sweep", "pool"))
