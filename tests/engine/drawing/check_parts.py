@@ -217,6 +217,22 @@ class Transitions(PartCase):
                          ("transitions", "server exited"))
 
 
+class PlainTrials(PartCase):
+    def test_several_servers_get_many_long_outages_within_their_limit(self):
+        file = self.cluster(*(f"node {it}: sleep infinity" for it in "abc"), "workload: set",
+                            "op add: sh -c 'echo ${value} >> set'", "op read: cat set",
+                            "faults: freeze, at most 1")
+
+        def plain(*options):
+            return [it for it in self.trials(file, "--trials=14", *options)
+                    if it["shape"] == "plain"]
+        steps = plain()[0]["schedule"]["steps"]
+        faults = [it["fault"]["name"] for it in steps if "fault" in it]
+        self.assertEqual(faults[:40], ["freeze", "thaw"] * 20)
+        self.assertGreater(sum(it.get("wait_ns", 0) for it in steps), 100 * 10**9)
+        self.assertEqual(plain("--without=plain"), [])
+
+
 class Clients(PartCase):
     def test_a_level_that_cannot_check_a_delete_gets_none(self):
         def account(level, code=0):

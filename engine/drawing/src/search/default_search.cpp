@@ -16,6 +16,7 @@
 #include "actors/actor_sites.hpp"
 #include "command_overlap.hpp"
 #include "odds.hpp"
+#include "plain_trials.hpp"
 #include "programs/call_sweep.hpp"
 #include "programs/search_recall.hpp"
 #include "programs/stalls/loopback_faults.hpp"
@@ -42,11 +43,12 @@ enum class part : std::uint8_t {
     first_start,
     calls,
     transitions,
+    plain,
     recalled
 };
-constexpr std::array<std::string_view, 10> part_names{
-    "dense", "sweep",       "pool",  "stalls",      "long",
-    "aged",  "first-start", "calls", "transitions", "recalled"};
+constexpr std::array<std::string_view, 11> part_names{
+    "dense",       "sweep", "pool",        "stalls", "long",    "aged",
+    "first-start", "calls", "transitions", "plain",  "recalled"};
 
 /// What the search needs to know when a trial has run.
 struct trial_intent {
@@ -296,6 +298,10 @@ class default_search final : public shape_table {
                 return points_.has_points(false) ? aimed_share(odds::sweep_share) : 0;
             case part::transitions:
                 return has_faults() && transitions_.has_turn(all_.work) ? 2 * odds::dense_share : 0;
+            case part::plain:
+                if (!has_faults() || is_beginning()) return 0;
+                return plain_share(space_, all_.work, costs_.at(static_cast<std::size_t>(sort)),
+                                   costs_.front().work / (dense_faults_ + 1));
             case part::aged:
                 return worlds_.has_aged() ? odds::aged_share : 0;
             case part::pool:
@@ -447,7 +453,8 @@ class default_search final : public shape_table {
             stalls_->vary_world(lines, false);
             return {{space_, lines}};
         }
-        trial_draft draft = *dense_trials(sort);
+        trial_draft draft =
+            sort == part::plain ? plain_trial(space_, *worlds_.any(false)) : *dense_trials(sort);
         if (sort != part::aged) worlds_.note(draft.world);
         return {std::move(draft)};
     }
@@ -576,8 +583,8 @@ std::unique_ptr<shape_table> shapes_of(const search_setting& search) {
 }  // namespace partita::detail
 
 std::vector<std::string> partita::search_parts() {
-    return {"pace", "verify", "ambushes", "majority", "noise",      "sweep",
-            "pool", "stalls", "long",     "aged",     "transitions"};
+    return {"pace", "verify", "ambushes", "majority", "noise",       "sweep",
+            "pool", "stalls", "long",     "aged",     "transitions", "plain"};
 }
 
 bool partita::can_continue_searches(const application&) { return true; }

@@ -142,6 +142,27 @@ rc::Gen<std::shared_ptr<const trial_odds>> odds_in(const search_space& space, bo
     });
 }
 
+rc::Gen<std::shared_ptr<const trial_odds>> plain_odds_in(const search_space& space) {
+    return rc::gen::exec([&space] {
+        const auto even = [](auto count) {
+            return trial_odds::weights(static_cast<std::size_t>(count), 1);
+        };
+        trial_odds own;
+        std::ranges::transform(space.forms, std::back_inserter(own.forms), weight_as_outage);
+        if (std::ranges::count(own.forms, 0U) == std::ssize(own.forms))
+            own.forms = *some_forms(space, weight_in_rounds);
+        own.gaps = even(gap_sort::count);
+        own.lengths = even(length_sort::count);
+        own.victims = even(victim_sort::count);
+        own.bursts = even(burst_sort::count);
+        const duration least = space.period * (odds::periods_min << (odds::scale_doublings - 1));
+        own.scale = *gen::between(least, 2 * least);
+        own.rounds_max = odds::rounds_max;
+        own.calls = {.size_max = 0, .only_updates = true, .has_few_clients = true};
+        return std::make_shared<const trial_odds>(std::move(own));
+    });
+}
+
 rc::Gen<duration> fault_length(const trial_odds& own, fault_kind kind) {
     const auto of_sort = [scale = own.scale](std::size_t index) {
         const auto sort = static_cast<length_sort>(index);

@@ -46,6 +46,8 @@ struct trial_odds {
 /// The space must outlive the result. A race needs calls that overlap, on few keys.
 [[nodiscard]] rc::Gen<std::shared_ptr<const trial_odds>> odds_in(const search_space&,
                                                                  bool is_for_races = false);
+/// The same for outages of the greatest scale, with a few small updates and no aim.
+[[nodiscard]] rc::Gen<std::shared_ptr<const trial_odds>> plain_odds_in(const search_space&);
 [[nodiscard]] rc::Gen<duration> fault_length(const trial_odds&, fault_kind);
 
 }  // namespace partita::detail
