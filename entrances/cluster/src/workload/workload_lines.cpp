@@ -246,7 +246,7 @@ bool can_check(const history_checker& checker, const workloads::operation& opera
     if (operation.is_required || !operation.is_removal) return true;
     client_operation call;
     call.function = operation.function;
-    call.key = history_value(std::int64_t{0});
+    call.key = history_value{std::int64_t{0}};
     return checker.check({call}, {}).has_value();
 }
 
