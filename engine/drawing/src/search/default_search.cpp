@@ -182,7 +182,8 @@ class default_search final : public shape_table {
         worth.disturbs_first_start = disturbs_first_start(trial, intent->draft);
         if (overlap_.learn(trial.schedule, report)) worth.discarded_by = excuse::overlap;
         if (drawn != nullptr && report.verdict == verdict::inconclusive &&
-            is_of(part::long_time, trial) && is_at_bound(report.violation.value()))
+            (is_of(part::long_time, trial) || is_of(part::plain, trial)) &&
+            is_at_bound(report.violation.value()))
             worth.discarded_by = excuse::drawn_wait;
         if (report.verdict == verdict::inconclusive &&
             std::ranges::count(report.excuses, excuse::setup_fault, &granted_excuse::id) != 0)
