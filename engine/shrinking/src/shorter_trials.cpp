@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -119,6 +120,10 @@ class trial_cutter {
         cut_commands();
         cut_attempts();
         cut_waits();
+        renew_budget();
+        const std::uint64_t work = state_.result.work;
+        thin_out();
+        state_.steps.work_max -= std::min(state_.steps.work_max, state_.result.work - work);
     }
 
     /// No other pass knows windows. Call in any case.
@@ -130,6 +135,16 @@ class trial_cutter {
 
    private:
     [[nodiscard]] const schedule& current() const { return state_.result.smallest; }
+
+    /// The rest of the shrink gets as much work as if it had begun with the current schedule.
+    void renew_budget() {
+        if (state_.options.trials_max) return;
+        state_.steps.work_max = reductions_of(state_.app)
+                                    .shrink_options_for(state_.app, current(), state_.result.report,
+                                                        state_.options.fixed_parameters)
+                                    .work_max;
+        earlier_work_ = state_.result.work;
+    }
 
     /// The steps before the examination.
     [[nodiscard]] std::size_t body_size() const {
@@ -154,7 +169,7 @@ class trial_cutter {
     }
 
     bool attempt(const schedule& candidate) {
-        if (state_.result.work >= state_.steps.work_max ||
+        if (state_.result.work - earlier_work_ >= state_.steps.work_max ||
             !attempted_.insert(to_text(candidate)).second || !reducer_.try_candidate(candidate))
             return false;
         drop_missed_deviations(state_.result);
@@ -243,6 +258,34 @@ class trial_cutter {
         bisect([&] { return std::ranges::count_if(current().steps, is_cut); }, remove);
     }
 
+    void cut_faults() {
+        const auto is_cut = [this](const step& it) { return begins_fault(state_.app, it); };
+        bisect([&] { return std::ranges::count_if(current().steps, is_cut); },
+               [this](std::size_t begin, std::size_t end) {
+                   return attempt(without_faults(state_.app, current(), begin, end));
+               });
+    }
+
+    void gather_commands() {
+        for (std::size_t index = 0; index < body_size();) {
+            if (std::ranges::none_of(with_gathered_commands(current(), index),
+                                     [this](const schedule& it) { return attempt(it); }))
+                ++index;
+        }
+    }
+
+    /// A trial that is still long depends on its timing, as the winner of an election does. Each
+    /// change gives the cuts another chance.
+    void thin_out() {
+        for (std::size_t before = SIZE_MAX; current().steps.size() < before;) {
+            before = current().steps.size();
+            if (before <= short_trial_steps || before > long_trial_steps) return;
+            gather_commands();
+            cut_faults();
+            cut_commands();
+        }
+    }
+
     bool cut(std::size_t begin, std::size_t end) {
         return attempt(without_steps(state_.app, current(), begin, end));
     }
@@ -279,6 +322,7 @@ class trial_cutter {
     shrink_state& state_;
     reducer reducer_;
     std::set<std::string> attempted_;
+    std::uint64_t earlier_work_ = 0;
 };
 
 }  // namespace
@@ -364,6 +408,40 @@ schedule without_steps(const application& app, const schedule& input, std::size_
     return rest;
 }
 
+schedule without_faults(const application& app, const schedule& input, std::size_t begin,
+                        std::size_t end) {
+    const std::vector<step>& steps = input.steps;
+    schedule rest{input.application, {}, input.deviations};
+    std::map<std::size_t, bool> is_end_needed;  // one step may end several faults
+    for (std::size_t index = 0, number = 0; index < steps.size(); ++index) {
+        bool stays = !is_end_needed.contains(index) || is_end_needed.at(index);
+        if (begins_fault(app, steps[index])) {
+            stays = number < begin || number >= end;
+            ++number;
+            is_end_needed[ending_index(app, steps, index)] |= stays;
+        }
+        if (stays) rest.steps.push_back(steps[index]);
+    }
+    return with_joined_waits(std::move(rest));
+}
+
+std::vector<schedule> with_gathered_commands(const schedule& input, std::size_t wait) {
+    const std::vector<step>& steps = input.steps;
+    std::size_t next = wait + 1;
+    while (next < steps.size() && std::holds_alternative<command>(steps[next])) ++next;
+    if (next >= steps.size() || !std::holds_alternative<wait_step>(steps[wait]) ||
+        !std::holds_alternative<wait_step>(steps[next]))
+        return {};
+    const auto joined = [&](std::size_t from, std::size_t to) {
+        schedule candidate = input;
+        std::get<wait_step>(candidate.steps[to]).duration +=
+            std::get<wait_step>(steps[from]).duration;
+        candidate.steps.erase(iterator_at(candidate.steps, from));
+        return candidate;
+    };
+    return {joined(wait, next), joined(next, wait)};
+}
+
 void shorten_trial(shrink_state& state) {
     // A lower limit would leave nothing for the other passes.
     constexpr std::size_t trials_min = 100;
@@ -381,11 +459,6 @@ void shorten_trial(shrink_state& state) {
     }
     cutter.fix_ordinals();
     state.start = state.result.smallest;
-    if (state.options.trials_max) return;
-    state.steps.work_max = reductions_of(state.app)
-                               .shrink_options_for(state.app, state.start, state.result.report,
-                                                   state.options.fixed_parameters)
-                               .work_max;
 }
 
 }  // namespace partita::detail

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <vector>
 
 #include "reductions.hpp"
 
@@ -16,6 +17,14 @@ namespace partita::detail {
 /// and one that has begun before them still ends.
 [[nodiscard]] schedule without_steps(const application&, const schedule&, std::size_t begin,
                                      std::size_t end);
+
+/// The schedule without these fault steps, counted from 0, and their ends. All else keeps its time.
+[[nodiscard]] schedule without_faults(const application&, const schedule&, std::size_t begin,
+                                      std::size_t end);
+
+/// Moves the commands between that step and the next wait before both waits, or behind both. Empty
+/// unless the step is a wait, and only commands lie between the two.
+[[nodiscard]] std::vector<schedule> with_gathered_commands(const schedule&, std::size_t wait);
 
 /// The first pass for a long trial. Each of its successes makes all later candidates cheaper.
 void shorten_trial(shrink_state&);

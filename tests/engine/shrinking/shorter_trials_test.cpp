@@ -19,6 +19,27 @@ TEST(shorter_trials, a_cut_keeps_both_ends_of_a_fault_that_reaches_beyond_it) {
                              "3s\nfault restart n3\n")));
 }
 
+TEST(shorter_trials, a_fault_goes_with_its_end_unless_another_needs_that) {
+    const schedule input = parsed(
+        "fault partition { n1 } { n2 }\nwait 1s\nfault partition { n1 } { n3 }\nwait 2s\n"
+        "fault heal\nwait 4s\nfault crash n3\n");
+    EXPECT_EQ(to_text(without_faults({}, input, 0, 2)),
+              to_text(parsed("wait 7s\nfault crash n3\n")));
+    EXPECT_EQ(to_text(without_faults({}, input, 1, 3)),
+              to_text(parsed("fault partition { n1 } { n2 }\nwait 3s\nfault heal\nwait 4s\n")));
+}
+
+TEST(shorter_trials, commands_gather_but_do_not_pass_a_fault) {
+    const std::string end = "fault crash n1\nwait 4s\n";
+    const schedule input = parsed("wait 1s\nn1 a\nn1 b\nwait 2s\n" + end);
+    const std::vector<schedule> both = with_gathered_commands(input, 0);
+    ASSERT_EQ(both.size(), 2U);
+    EXPECT_EQ(to_text(both[0]), to_text(parsed("n1 a\nn1 b\nwait 3s\n" + end)));
+    EXPECT_EQ(to_text(both[1]), to_text(parsed("wait 3s\nn1 a\nn1 b\n" + end)));
+    for (std::size_t index = 1; index < input.steps.size(); ++index)
+        EXPECT_TRUE(with_gathered_commands(input, index).empty()) << index;
+}
+
 TEST(shorter_trials, a_deviation_moves_with_its_step) {
     trial_report report;
     for (const char* const ordinal : {"1", "2", "3"})
