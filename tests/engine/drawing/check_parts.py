@@ -216,6 +216,18 @@ class Transitions(PartCase):
         self.assertEqual((report["found_by"], report["violation"]["kind"]),
                          ("transitions", "server exited"))
 
+    def test_a_search_lets_the_disk_of_one_of_several_servers_hang(self):
+        # Only a single sync that takes this long ends the loop.
+        file = self.cluster(
+            "node a: sleep infinity",
+            "node b: perl -MIO::Handle -e 'open(F, q(>data)); while (sleep 2) { syswrite F, 1;"
+            " $t = time; F->sync; die if time > $t + 17 && time < $t + 22 }'",
+            "client: perl -e 'open(FILE, q(/bin/sh)) for 1..4000; sleep 30'", "faults: disk")
+        others = (f"--without={it}" for it in ("ambushes", "noise", "sweep", "pool"))
+        report = self.report("explore", file, "--no-shrink", *others, "--trials=200", code=1)
+        self.assertEqual((report["found_by"], report["violation"]["kind"]),
+                         ("transitions", "server exited"))
+
 
 class PlainTrials(PartCase):
     def test_several_servers_get_many_long_outages_within_their_limit(self):

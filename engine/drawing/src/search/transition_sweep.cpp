@@ -134,6 +134,10 @@ class transition_writer {
     duration now_ = space_.work_begin;
 };
 
+bool is_delay(const fault_form& form) {
+    return form.kind == fault_kind::disk && !form.interrupts();
+}
+
 /// 0 for the forms that are left to the other parts.
 std::uint64_t weight_of(const search_space& space, const fault_form& form, const moment& place) {
     if (&form == ending_form(space)) return odds::disk_weight;
@@ -197,13 +201,14 @@ void transition_sweep::stage_all(const application_reference& world) {
     if (space_.times_work()) blank = trial_draft(space_);
     blank.world = world;
     blank.clients = clients_;
-    blank.odds = std::make_shared<const trial_odds>(std::move(own));
+    blank.odds = odds_ = std::make_shared<const trial_odds>(std::move(own));
     const auto writer = [&] { return transition_writer(space_, blank); };
     const auto add = [this](std::optional<turn> next) {
         if (next) unstaged_.push_back(std::move(*next));
     };
     if (space_.nodes.size() > 1) add(writer().comeback());
     add(writer().full_stop());
+    aim_at_failovers();
     // The offer only draws its steps, so it is asked until each is very likely to have come.
     const cluster_offer& offer = space_.offer;
     random_source random(*gen::seed());
@@ -219,6 +224,24 @@ void transition_sweep::stage_all(const application_reference& world) {
         for (std::size_t count = 1; count <= std::min<std::size_t>(steps.size(), 2); ++count) {
             if (changes.insert(steps[count - 1].name).second)
                 add(writer().change(std::span(steps).first(count)));
+        }
+    }
+}
+
+/// A leader whose disk hangs is replaced, while its other threads go on as the leader.
+void transition_sweep::aim_at_failovers() {
+    if (space_.nodes.size() == 1) return;
+    std::map<std::pair<node_id, std::uint64_t>, const moment*> last_syncs;
+    for (const moment& each : first_->measured.moments) {
+        if (each.kind == moment_kind::sync && each.time >= space_.work_begin &&
+            each.site.parts().verb() == "sync" && space_.allows_fault_at(each))
+            last_syncs[{each.node, each.series}] = &each;
+    }
+    for (const auto& [key, place] : last_syncs) {
+        for (const fault_form& form : space_.forms) {
+            if (is_delay(form) && form.suits(*place))
+                targets_.push_back(
+                    {first_, {}, place, &form, odds::disk_weight * odds::disk_weight});
         }
     }
 }
@@ -247,6 +270,7 @@ void transition_sweep::learn(const shared_origin& origin,
                              const std::optional<staged_transition>& staged) {
     has_files_ = has_files_ || std::ranges::count(origin->measured.moments, moment_kind::write,
                                                   &moment::kind) != 0;
+    if (!first_) first_ = origin;
     if (!staged) return;
     std::set<std::string_view> synced;
     for (const moment& each : origin->measured.moments) {
@@ -269,12 +293,19 @@ std::optional<trial_draft> transition_sweep::trial_at(const target& aim) const {
     const moment& place = *aim.place;
     const duration next = place.time + 1ms;
     trial_draft draft = aim.origin->draft;
+    if (!draft.odds) draft.odds = odds_;
     draft.cut_after(place.time);
     for (drafted_fault& each : draft.take_faults()) {
         if (!space_.has_sizes(each.kind)) each.length = std::min(each.end(), next) - each.time;
         (void)draft.add(std::move(each));
     }
-    if (!add_fault_at(space_, draft, *aim.form, place, *aim.origin)) return std::nullopt;
+    // A delay should outlast an election, and the timeouts that begin with it.
+    const bool is_added =
+        is_delay(*aim.form)
+            ? draft.add({*space_.fault_at(*aim.form, place, odds::periods_min * rest_in(space_)),
+                         fault_kind::disk, place.node})
+            : add_fault_at(space_, draft, *aim.form, place, *aim.origin);
+    if (!is_added) return std::nullopt;
     duration end = place.time + draft.faults().back().length.value_or(0s);
     if (aim.form->ends_suddenly() &&
         take_out(space_, draft, aim.form, aim.staged.next_out, {next, end + rest_in(space_)}))

@@ -52,10 +52,13 @@ class transition_sweep {
     };
 
     void stage_all(const application_reference&);
+    void aim_at_failovers();
     [[nodiscard]] std::optional<trial_draft> trial_at(const target&) const;
 
     const search_space& space_;
     std::size_t clients_;
+    shared_origin first_;                     // the trial without faults
+    std::shared_ptr<const trial_odds> odds_;  // of the current pass
     bool has_files_ = false;
     std::vector<turn> unstaged_;
     std::vector<target> targets_;
