@@ -122,8 +122,11 @@ class trial_cutter {
         cut_waits();
         renew_budget();
         const std::uint64_t work = state_.result.work;
+        const std::uint64_t reserve = state_.steps.work_max / 4;  // for the other passes
+        state_.steps.work_max -= reserve;
         thin_out();
         state_.steps.work_max -= std::min(state_.steps.work_max, state_.result.work - work);
+        state_.steps.work_max += reserve;
     }
 
     /// No other pass knows windows. Call in any case.
@@ -420,7 +423,10 @@ schedule without_faults(const application& app, const schedule& input, std::size
             ++number;
             is_end_needed[ending_index(app, steps, index)] |= stays;
         }
-        if (stays) rest.steps.push_back(steps[index]);
+        const auto* const words = std::get_if<fault_step>(&steps[index]);
+        const bool may_end_deviation = !input.deviations.empty() && words != nullptr &&
+                                       (*words == resolve_all() || words->name == "heal");
+        if (stays || may_end_deviation) rest.steps.push_back(steps[index]);
     }
     return with_joined_waits(std::move(rest));
 }

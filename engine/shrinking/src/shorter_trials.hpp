@@ -22,7 +22,7 @@ namespace partita::detail {
 [[nodiscard]] schedule without_faults(const application&, const schedule&, std::size_t begin,
                                       std::size_t end);
 
-/// Moves the commands between that step and the next wait before both waits, or behind both. Empty
+/// Moves the commands between that step and the next wait before both waits, or after both. Empty
 /// unless the step is a wait, and only commands lie between the two.
 [[nodiscard]] std::vector<schedule> with_gathered_commands(const schedule&, std::size_t wait);
 

@@ -29,6 +29,12 @@ TEST(shorter_trials, a_fault_goes_with_its_end_unless_another_needs_that) {
               to_text(parsed("fault partition { n1 } { n2 }\nwait 3s\nfault heal\nwait 4s\n")));
 }
 
+TEST(shorter_trials, the_end_of_all_faults_stays_for_a_deviation) {
+    const std::string rest = "wait 1s\nfault resolve_all\ncrash n2 after n1 -> n2 a #1\n";
+    EXPECT_EQ(to_text(without_faults({}, parsed("fault pause n1\n" + rest), 0, 1)),
+              to_text(parsed(rest)));
+}
+
 TEST(shorter_trials, commands_gather_but_do_not_pass_a_fault) {
     const std::string end = "fault crash n1\nwait 4s\n";
     const schedule input = parsed("wait 1s\nn1 a\nn1 b\nwait 2s\n" + end);
