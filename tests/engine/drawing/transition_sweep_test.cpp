@@ -35,6 +35,13 @@ TEST(transition_sweep, takes_a_few_files_of_one_class) {
                 ElementsAre(1, 3, 4));
 }
 
+TEST(transition_sweep, begins_sooner_for_a_large_system_but_never_at_once) {
+    const std::uint64_t usual = work_before_transitions(0);
+    EXPECT_EQ(work_before_transitions(100'000), usual);
+    EXPECT_LT(work_before_transitions(400'000), usual / 2);
+    EXPECT_EQ(work_before_transitions(UINT64_MAX), usual / 4);
+}
+
 TEST(transition_sweep, leaves_out_unchanged_files_and_other_nodes) {
     EXPECT_THAT(swept_seconds(2, {"write log", "sync settings", "sync log", "sync ."}),
                 ElementsAre(3, 4));

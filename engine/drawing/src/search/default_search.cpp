@@ -369,7 +369,8 @@ class default_search final : public shape_table {
         add_rounds(space_, draft, rounds);
         if (is_heavy && !is_noise_first) points_.noise.add_heavy(draft);
         if (has_noise) points_.noise.add_light(draft);
-        if (*gen::one_in(odds::trials_per_lasting_fault)) add_lasting_fault(space_, draft);
+        // A fault that lasts for the whole trial may hide all others.
+        if (*gen::seldom()) add_lasting_fault(space_, draft);
         if (!overlap_.allows_faults(draft.clients)) {
             (void)draft.take_faults();
             draft.noise.clear();
@@ -472,6 +473,7 @@ class default_search final : public shape_table {
         const std::uint64_t work = odds::work_per_trial + report.work -
                                    (is_of(part::first_start, trial) ? 0 : report.tally.setup_work);
         if (all_.trials++ == 0) first_work_ = work;
+        if (all_.trials == 1) transitions_.begin_after(work_before_transitions(report.work));
         if (is_of(part::dense, trial))
             growth_max_ = std::max(growth_max_, static_cast<std::uint32_t>(work / first_work_));
         worlds_.learn(report);

@@ -38,6 +38,8 @@ inline constexpr std::int64_t work_per_read_site = 24;
 inline constexpr std::int64_t reading_credit = 400'000;
 /// Dense trials make nine tenths of their finds within this work. Sweeps of transitions follow it.
 inline constexpr std::int64_t early_work = 17'500'000;
+/// If the set-up and the first trial take more, restarts are slow, and those sweeps come sooner.
+inline constexpr std::int64_t small_trial_work = 150'000;
 /// Bugs of several faults have taken this long to show, with nothing new before them.
 inline constexpr std::int64_t saturation_work = 100'000'000;
 
@@ -92,8 +94,6 @@ inline constexpr std::int64_t partition_weight = 12;
 inline constexpr std::int64_t rounds_per_brief_swap = 6;
 /// Damage needs a few faults, and a few more repair it. The step costs about one round.
 inline constexpr std::int64_t rounds_per_verify = 3;
-/// A fault that lasts for the whole trial may hide all others.
-inline constexpr std::int64_t trials_per_lasting_fault = 3;
 /// Keys that are written once keep the evidence of a loss, but cannot conflict.
 inline constexpr std::int64_t trials_per_lasting_keys = 6;
 /// A whole examination costs as much as a dense trial, which has restarts of its own.

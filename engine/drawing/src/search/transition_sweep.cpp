@@ -173,6 +173,11 @@ std::vector<const moment*> places_in(const staged_transition& staged,
     return places;
 }
 
+std::uint64_t work_before_transitions(std::uint64_t first_work) {
+    constexpr std::uint64_t small = odds::small_trial_work;
+    return odds::early_work * small / std::clamp(first_work, small, 4 * small);
+}
+
 bool transition_sweep::has_turn(std::uint64_t work) const {
     return (has_files_ && work >= next_pass_) || !unstaged_.empty() || !targets_.empty();
 }
@@ -301,7 +306,7 @@ std::optional<trial_draft> transition_sweep::trial_at(const target& aim) const {
     }
     // A delay should outlast an election, and the timeouts that begin with it.
     const bool is_added =
-        is_delay(*aim.form)
+        is_delay(*aim.form) && (passes_ == 1 || *gen::coin())
             ? draft.add({*space_.fault_at(*aim.form, place, odds::periods_min * rest_in(space_)),
                          fault_kind::disk, place.node})
             : add_fault_at(space_, draft, *aim.form, place, *aim.origin);

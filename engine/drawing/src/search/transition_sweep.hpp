@@ -21,6 +21,9 @@ struct staged_transition {
 [[nodiscard]] std::vector<const moment*> places_in(const staged_transition&,
                                                    std::span<const moment> trial);
 
+/// The work of a search before it sweeps transitions, from that of its first trial.
+[[nodiscard]] std::uint64_t work_before_transitions(std::uint64_t first_work);
+
 /// Runs each transition alone in a short trial, and then once more for a kill, an error and a delay
 /// at each kind of its disk operations. In a dense trial, most of those look like the usual work.
 class transition_sweep {
@@ -34,6 +37,7 @@ class transition_sweep {
     transition_sweep(const search_space& space, std::size_t clients)
         : space_(space), clients_(clients) {}
 
+    void begin_after(std::uint64_t work) { next_pass_ = work; }
     /// `work` is that of the whole search.
     [[nodiscard]] bool has_turn(std::uint64_t work) const;
     /// Call within rc::gen::exec. Nothing if the plan has no room for any that were left.
