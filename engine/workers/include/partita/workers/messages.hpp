@@ -15,28 +15,6 @@
 /// Wire encodings of the values exchanged between the parent and its workers.
 namespace partita {
 
-template <typename... Types>
-struct wire<std::variant<Types...>> {
-    using value_type = std::variant<Types...>;
-    static void write(payload& out, const value_type& value) {
-        wire<std::uint8_t>::write(out, static_cast<std::uint8_t>(value.index()));
-        std::visit([&](const auto& held) { encode(out, held); }, value);
-    }
-    static bool read(wire_reader& reader, value_type& value) {
-        std::uint8_t index = 0;
-        if (!wire<std::uint8_t>::read(reader, index)) return false;
-        bool ok = false;
-        std::uint8_t each = 0;
-        const auto read_if_held = [&](auto held) {
-            if (each++ != index) return;
-            ok = wire<decltype(held)>::read(reader, held);
-            value = std::move(held);
-        };
-        (read_if_held(Types{}), ...);
-        return ok;
-    }
-};
-
 template <>
 struct wire<site_label> {
     static void write(payload& out, const site_label& value) { encode(out, value.text()); }

@@ -11,7 +11,7 @@
 ///     PARTITA_MESSAGE(prepare, id, value)
 ///
 /// Fields may be integers, bool, enums, floating point, std::string, described structs, and vector,
-/// array, map, set, optional and pair of these.
+/// array, deque, map, set, optional, pair, tuple and variant of these.
 // clang-format off
 #define PARTITA_MESSAGE(Type, ...)                                                                \
     PARTITA_PARTIAL_MESSAGE(Type __VA_OPT__(, ) __VA_ARGS__)                                      \

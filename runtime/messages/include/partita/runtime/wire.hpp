@@ -5,14 +5,17 @@
 #include <bit>
 #include <chrono>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <ratio>
 #include <set>
 #include <span>
 #include <string>
+#include <tuple>
 #include <type_traits>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include <partita/runtime/blob.hpp>
@@ -431,6 +434,96 @@ struct wire<std::optional<T>> {
         } else {
             out += "none";
         }
+    }
+};
+
+namespace detail {
+
+template <typename T, template <typename...> typename Template>
+inline constexpr bool is_instance_of = false;
+template <template <typename...> typename Template, typename... Arguments>
+inline constexpr bool is_instance_of<Template<Arguments...>, Template> = true;
+
+}  // namespace detail
+
+// The next ones are selected by constraints, so that a user's own specialisation comes first.
+
+template <typename T>
+requires detail::is_instance_of<T, std::deque>
+struct wire<T> {
+    static void write(payload& out, const T& value) { detail::write_elements(out, value); }
+    static bool read(wire_reader& reader, T& value) {
+        return detail::read_elements(reader, value, [&](T& elements) {
+            return wire<typename T::value_type>::read(reader, elements.emplace_back());
+        });
+    }
+    static void print(std::string& out, const T& value) {
+        detail::print_elements(out, value, '[', ']');
+    }
+};
+
+template <typename T>
+requires detail::is_instance_of<T, std::tuple>
+struct wire<T> {
+    static_assert(std::tuple_size_v<T> != 0, "use std::monostate in place of an empty tuple");
+    static void write(payload& out, const T& value) {
+        std::apply([&](const auto&... each) { (partita::encode(out, each), ...); }, value);
+    }
+    static bool read(wire_reader& reader, T& value) {
+        const auto read_all = [&]<typename... Each>(Each&... each) {
+            return (wire<Each>::read(reader, each) && ...);
+        };
+        return std::apply(read_all, value);
+    }
+    static void print(std::string& out, const T& value) {
+        const char* separator = "(";
+        const auto print_all = [&]<typename... Each>(const Each&... each) {
+            (wire<Each>::print(out.append(std::exchange(separator, ", ")), each), ...);
+        };
+        std::apply(print_all, value);
+        out += ')';
+    }
+};
+
+template <typename T>
+requires std::is_same_v<T, std::monostate>
+struct wire<T> {
+    static void write(payload& out, T) { wire<bool>::write(out, false); }
+    static bool read(wire_reader& reader, T&) {
+        bool byte = false;
+        return wire<bool>::read(reader, byte) && !byte;
+    }
+    static void print(std::string& out, T) { out += "none"; }
+};
+
+template <typename T>
+requires detail::is_instance_of<T, std::variant>
+struct wire<T> {
+    static_assert(std::variant_size_v<T> <= UINT8_MAX, "the index of a variant has one byte");
+    static void write(payload& out, const T& value) {
+        wire<std::uint8_t>::write(out, static_cast<std::uint8_t>(value.index()));
+        std::visit([&](const auto& held) { partita::encode(out, held); }, value);
+    }
+    static bool read(wire_reader& reader, T& value) {
+        std::uint8_t index = 0;
+        return wire<std::uint8_t>::read(reader, index) && read_from<0>(reader, index, value);
+    }
+    static void print(std::string& out, const T& value) {
+        const auto print_held = [&]<typename Held>(const Held& held) {
+            if constexpr (described<Held>) out += description_of<Held>.name;
+            wire<Held>::print(out, held);
+        };
+        std::visit(print_held, value);
+    }
+
+   private:
+    template <std::size_t First>
+    static bool read_from(wire_reader& reader, std::size_t index, T& value) {
+        using held = std::variant_alternative_t<First, T>;
+        if (index == First) return wire<held>::read(reader, value.template emplace<First>());
+        if constexpr (First + 1 < std::variant_size_v<T>)
+            return read_from<First + 1>(reader, index, value);
+        return false;
     }
 };
 
