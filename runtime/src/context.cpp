@@ -188,7 +188,9 @@ std::uint64_t fiber_context::next_correlation(std::uint64_t count) {
     return first;
 }
 void fiber_context::expect_no_reply() { static_cast<fiber_cell*>(cell_)->expect_replies(0, 0); }
-void fiber_context::reject(const envelope& message) { home_->drop(message, "does not decode"); }
+void fiber_context::reject(const envelope& message, decoding status) {
+    home_->reject(message, status);
+}
 
 void fiber_context::watch_call(actor_id target, std::uint64_t correlation) {
     home_->monitors.watch({cell_->id, correlation, true, false}, target, {});

@@ -68,6 +68,19 @@ void live_node::drop(const envelope& message, std::string_view reason) const {
     record(event_kind::drop, &message, message.destination, message.cause, reason);
 }
 
+void live_node::reject(const envelope& message, decoding status) const {
+    const bool is_damaged = status == decoding::damaged;
+    drop(message, is_damaged ? "does not decode" : "another layout");
+    const std::string subject =
+        "'" + std::string(message.type->name) + "' from " + message.source.node.name();
+    const std::string text = is_damaged ? "a message does not decode: " + subject
+                                        : "another layout: the fields of " + subject +
+                                              " differ from the receiver's in name, type or order";
+    if (options.log) return options.log(text);
+    // A fault can damage a message, but cannot change its layout.
+    if (!is_damaged) record(event_kind::failure, nullptr, message.destination, current_event, text);
+}
+
 void live_node::drop_in_crash(const envelope& message) const {
     if (ports.events == nullptr) return;
     ports.events->record({event_kind::drop, now(), id, message.destination, &message, message.cause,

@@ -50,6 +50,8 @@ class live_node final : public running_node {
         current_event = record(kind, &message, recipient, message.cause);
     }
     void drop(const envelope&, std::string_view reason) const;
+    /// Drops and reports a message that its actor cannot decode.
+    void reject(const envelope&, decoding) const;
     /// Records a message as lost in a crash, even while stopping.
     void drop_in_crash(const envelope&) const;
     /// The time of the real clock, which the runtime uses. Actors use `actor_clock`.

@@ -1,5 +1,6 @@
 #include <partita/runtime/message.hpp>
 
+#include <algorithm>
 #include <map>
 #include <mutex>
 #include <set>
@@ -12,7 +13,7 @@ namespace {
 
 /// The types that have one name. A message from another process carries only the name's hash.
 struct type_group {
-    message_type representative;  // a copy of the first member
+    message_type representative;  // the first member, without its layout
     std::vector<const message_type*> members{};
 };
 
@@ -47,6 +48,27 @@ const message_type* find_message_type(std::uint64_t hash) {
     return group.members.size() == 1 ? group.members.front() : &group.representative;
 }
 
+const message_type* find_message_type(std::uint64_t hash, const message_layout& layout) {
+    type_register& registry = type_register::shared();
+    const std::lock_guard guard(registry.mutex);
+    const auto it = registry.groups.find(hash);
+    if (it == registry.groups.end()) return nullptr;
+    for (const message_type* each : it->second.members) {
+        if (each->layout != nullptr && each->layout(*each) == layout) return each;
+    }
+    return nullptr;
+}
+
+detail::layout_match detail::match_layouts(const message_type& sent, const message_type& own) {
+    if (sent.layout == nullptr) return {};
+    const message_layout& present = sent.layout(sent);
+    const message_layout& expected = own.layout(own);
+    const auto [one, other] = std::ranges::mismatch(present, expected);
+    return {.is_readable = one == present.end() || other == expected.end(),
+            .has_more = present.size() > expected.size(),
+            .fields = present.size() < expected.size() ? present.size() : SIZE_MAX};
+}
+
 std::string print_payload(const message_type& type, std::span<const std::byte> bytes) {
     const std::vector<const message_type*> members = members_of(type);
     if (members.empty()) return type.print(bytes);
@@ -60,7 +82,8 @@ std::string print_payload(const message_type& type, std::span<const std::byte> b
 bool detail::register_message_type(const message_type& type) {
     type_register& registry = type_register::shared();
     const std::lock_guard guard(registry.mutex);
-    registry.groups.try_emplace(type.hash, type_group{type}).first->second.members.push_back(&type);
+    const type_group group{{type.name, type.hash, type.print}};
+    registry.groups.try_emplace(type.hash, group).first->second.members.push_back(&type);
     return true;
 }
 

@@ -221,10 +221,15 @@ void connection::on_frame(const incoming_frame& frame) {
             return on_message(frame);
         case frame_kind::type_name: {
             const auto name = decode_type_name(frame.body);
-            if (!receives_messages || !name || ++named_types_ > named_types_max) break;
+            if (!receives_messages || !name) break;
+            last_type_ = nullptr;
+            if (announced_types::is_announcement(*name)) {
+                if (!announced_.add(*name, notes.is_client)) break;
+                return;
+            }
+            if (++named_types_ > named_types_max) break;
             if (notes.is_client) return;  // clients may not register type names
             add_type_name(*name);
-            last_type_ = nullptr;
             return;
         }
         case frame_kind::ping:
@@ -256,9 +261,11 @@ void connection::on_message(const incoming_frame& frame) {
     message->source = header.source;
     message->destination = header.destination;
     if (last_type_ == nullptr || last_type_->hash != header.type) {
+        std::shared_ptr<const message_type> type = announced_.find(header.type);
         // Untrusted clients must not fill the shared type table.
-        if (notes.is_client) notes.request_type = temporary_type(header.type);
-        last_type_ = notes.is_client ? notes.request_type.get() : interned_type(header.type);
+        if (!type && notes.is_client) type = temporary_type(header.type);
+        last_type_ = type ? type.get() : interned_type(header.type);
+        if (notes.is_client) notes.request_type = std::move(type);
         if (last_type_ == nullptr) {
             return close("too many message types that this program does not have",
                          ending::malformed);

@@ -17,6 +17,7 @@
 #include "protocol/handshake.hpp"
 #include "protocol/send_queue.hpp"
 #include "protocol/tls.hpp"
+#include "protocol/type_table.hpp"
 
 namespace partita::detail {
 
@@ -171,6 +172,7 @@ class connection : public std::enable_shared_from_this<connection> {
     bool was_active_ = false;        // data has arrived since the last heartbeat
     unsigned silent_intervals_ = 0;  // in a row
     std::uint32_t named_types_ = 0;
+    announced_types announced_;
     const message_type* last_type_ = nullptr;
 };
 

@@ -81,6 +81,7 @@ void node_thread::run(const std::function<void(node&)>& start) {
     node_options options;
     options.incarnation = group_.incarnation();
     options.outlived_by = [this](std::uint64_t incarnation) { group_.outlived_by(incarnation); };
+    if (!has_custom_clock()) options.log = [this](const std::string& line) { group_.log(line); };
     options.delivery = group_.options.delivery;
     options.delivery.incarnation_assumed = 0;  // the transport reports incarnations
     options.delivery.report_to_handlers = true;

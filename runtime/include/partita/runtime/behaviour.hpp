@@ -13,7 +13,7 @@ namespace partita {
 class context;
 
 /// The result of passing an envelope to an actor.
-enum class handling : std::uint8_t { handled, not_accepted, undecodable };
+enum class handling : std::uint8_t { handled, not_accepted, undecodable, other_layout };
 
 /// The interface through which a node runs a handler actor.
 class behaviour {
@@ -37,7 +37,9 @@ template <typename Handler, typename Message>
 [[nodiscard]] handling handle(Handler& handler, context& self, const envelope& message) {
     (void)registered_type<Message>::done;
     Message value{};
-    if (!partita::decode(message.payload, value)) return handling::undecodable;
+    const decoding status = partita::decode_message(*message.type, message.payload, value);
+    if (status != decoding::done) [[unlikely]]
+        return status == decoding::damaged ? handling::undecodable : handling::other_layout;
     handler.on_message(self, std::as_const(value));
     return handling::handled;
 }
@@ -47,7 +49,7 @@ template <typename Handler, typename... Types>
                                 const envelope& message) {
     handling answer = handling::not_accepted;
     (void)((message.type->hash == message_type_of<Types>.hash &&
-            (answer = handle<Handler, Types>(handler, self, message), true)) ||
+            (answer = handle<Handler, Types>(handler, self, message)) != handling::other_layout) ||
            ...);
     return answer;
 }

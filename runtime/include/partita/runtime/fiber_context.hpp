@@ -27,19 +27,21 @@ struct one_of<Type> {
 template <typename... Types>
 using one_of_t = typename one_of<Types...>::type;
 
+/// A message of none of these types counts as damaged.
 template <typename Result, typename First, typename... Rest>
-[[nodiscard]] bool decode_as(const envelope& message, std::optional<Result>& result) {
+[[nodiscard]] decoding decode_as(const envelope& message, std::optional<Result>& result,
+                                 decoding status = decoding::damaged) {
     (void)detail::registered_type<First>::done;
     if (message.type->hash == message_type_of<First>.hash) {
         First value{};
-        if (!partita::decode(message.payload, value)) return false;
-        result.emplace(std::move(value));
-        return true;
+        status = partita::decode_message(*message.type, message.payload, value);
+        if (status == decoding::done) result.emplace(std::move(value));
+        if (status != decoding::other_layout) return status;
     }
     if constexpr (sizeof...(Rest) != 0) {
-        return decode_as<Result, Rest...>(message, result);
+        return decode_as<Result, Rest...>(message, result, status);
     } else {
-        return false;
+        return status;
     }
 }
 
@@ -128,9 +130,10 @@ class fiber_context : public context {
             const envelope_ptr message = wait(filter, deadline);
             if (!message) return std::nullopt;
             std::optional<detail::one_of_t<Types...>> value;
-            if (detail::decode_as<detail::one_of_t<Types...>, Types...>(*message, value))
-                return value;
-            reject(*message);
+            const decoding status =
+                detail::decode_as<detail::one_of_t<Types...>, Types...>(*message, value);
+            if (status == decoding::done) return value;
+            reject(*message, status);
         }
     }
     [[nodiscard]] std::optional<time_point> deadline_after(std::optional<duration>) const;
@@ -141,7 +144,7 @@ class fiber_context : public context {
     void ask(actor_id, envelope_ptr&&, std::uint64_t correlation, const send_options&);
     void watch_call(actor_id, std::uint64_t correlation);
     void unwatch_call(actor_id, std::uint64_t correlation);
-    void reject(const envelope&);
+    void reject(const envelope&, decoding);
 };
 
 template <described... Replies, typename Actors, described Request>
@@ -175,13 +178,15 @@ std::vector<call_result<Replies...>> fiber_context::multicall(const Actors& acto
         if (settled[index]) continue;  // duplicate
         std::optional<reply> value;
         std::optional<request_failed> failed;
-        if (detail::decode_as<reply, Replies...>(*message, value)) {
+        const decoding status = detail::decode_as<reply, Replies...>(*message, value);
+        if (status == decoding::done) {
             results[index].answer = std::move(*value);
             ++replies;
-        } else if (detail::decode_as<request_failed, request_failed>(*message, failed)) {
+        } else if (detail::decode_as<request_failed, request_failed>(*message, failed) ==
+                   decoding::done) {
             results[index].answer = tl::unexpected(failed->why);
         } else {
-            reject(*message);
+            reject(*message, status);
             continue;
         }
         settled[index] = true;

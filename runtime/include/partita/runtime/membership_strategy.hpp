@@ -144,16 +144,16 @@ class strategy_of : public membership_strategy {
         (void)(detail::registered_type<Words>::done && ...);
         bool decoded = false;
         (void)((type.hash == message_type_of<Words>.hash &&
-                (decoded = take<Words>(sender, content), true)) ||
+                (decoded = take<Words>(sender, type, content), true)) ||
                ...);
         return decoded;
     }
 
    private:
     template <typename Word>
-    [[nodiscard]] bool take(node_id sender, const payload& content) {
+    [[nodiscard]] bool take(node_id sender, const message_type& type, const payload& content) {
         Word message{};
-        if (!decode(content, message)) return false;
+        if (decode_message(type, content, message) != decoding::done) return false;
         static_cast<Self&>(*this).on(sender, message);
         return true;
     }

@@ -31,6 +31,9 @@ struct node_options {
     /// Called if a peer knows a newer incarnation of this node, which should then adopt a greater
     /// one (running_node::live_on). Null if that cannot happen.
     std::function<void(std::uint64_t newer)> outlived_by;
+    /// Gets a line for each message that an actor cannot decode. If it is null, as in a trial, a
+    /// message with another layout is a failure.
+    std::function<void(const std::string&)> log{};
 };
 
 /// A change of a peer or connection, reported by a transport.

@@ -9,6 +9,8 @@
 
 #include <partita/runtime/detail/delivery_stamp.hpp>
 
+#include "protocol/type_table.hpp"
+
 namespace partita::detail {
 namespace {
 
@@ -58,12 +60,17 @@ void frame_writer::control(send_queue& queue, frame_kind kind, std::span<const s
 }
 
 void frame_writer::announce(send_queue& queue, const message_type& type) {
-    if (type.hash == last_type_) return;
-    last_type_ = type.hash;
-    if (!announced_.insert(type.hash).second) return;
+    if (&type == last_type_) return;
+    last_type_ = &type;
+    const auto [entry, is_new] = announced_.try_emplace(type.hash);
     const bool is_valid = name_hash(type.name) == type.hash && !type.name.empty() &&
                           type.name.size() <= type_name_bytes_max;
-    if (is_valid) control(queue, frame_kind::type_name, encode_type_name(type.name));
+    if (is_new && is_valid) control(queue, frame_kind::type_name, encode_type_name(type.name));
+    // A node that relays messages sends those of several builds.
+    if (type.layout == nullptr || entry->second == type.layout(type)) return;
+    entry->second = type.layout(type);
+    // PARTITA_MESSAGE allows fewer fields than a name has room for.
+    control(queue, frame_kind::type_name, encode_type_name(layout_announcement(type)));
 }
 
 /// Replaces the payload by its size and its compressed form, if that is shorter.

@@ -1,8 +1,9 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
-#include <set>
+#include <optional>
 #include <span>
 
 #include <partita/runtime/envelope.hpp>
@@ -22,7 +23,7 @@ class frame_writer {
     frame_writer(int compression, std::size_t body_bytes_max);
 
     void control(send_queue&, frame_kind, std::span<const std::byte> body);
-    /// Queues a message, preceded by its type name on first use. An oversized message is returned
+    /// Queues a message, preceded by its type name and layout on first use. An oversized message is returned
     /// unsent, because the peer would close the connection.
     [[nodiscard]] envelope_ptr message(send_queue&, envelope_ptr);
 
@@ -33,8 +34,8 @@ class frame_writer {
     int compression_;
     std::size_t body_bytes_max_;
     frame_sequence sequence_;
-    std::uint64_t last_type_ = 0;
-    std::set<std::uint64_t> announced_;  // hashes of types
+    const message_type* last_type_ = nullptr;
+    std::map<std::uint64_t, std::optional<message_layout>> announced_;  // by the hash of the type
     payload extension_;
     std::unique_ptr<ZSTD_CCtx_s, std::size_t (*)(ZSTD_CCtx_s*)> compressor_;
 };

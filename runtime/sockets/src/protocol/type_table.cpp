@@ -13,6 +13,21 @@ std::string unknown_type(std::span<const std::byte> bytes) {
     return std::to_string(bytes.size()) + " bytes of a type that this program does not have";
 }
 
+/// A type whose layout this program does not have.
+struct foreign_type : message_type {
+    foreign_type(const message_type& named, message_layout digests)
+        : message_type{named.name, named.hash, &unknown_type, &layout_in},
+          fields(std::move(digests)) {}
+    static const message_layout& layout_in(const message_type& self) {
+        return static_cast<const foreign_type&>(self).fields;
+    }
+    message_layout fields;
+};
+
+/// No name of a type begins with it.
+constexpr char announcement_mark = '#';
+using hash_and_layout = std::pair<std::uint64_t, message_layout>;
+
 constexpr std::size_t placeholders_max = 20'000;
 constexpr std::size_t undeclared_channels_max = 4'096;
 
@@ -29,6 +44,7 @@ struct interned_names {
     std::set<std::string> type_names;
     std::deque<message_type> placeholders;
     std::map<std::uint64_t, const message_type*> types;  // the latest placeholder of each hash
+    std::map<hash_and_layout, foreign_type> foreign_types;
     std::set<std::string, std::less<>> channels;
     std::size_t undeclared_channels = 0;
 };
@@ -37,6 +53,15 @@ struct interned_names {
 interned_names& interned() {
     static interned_names& table = *new interned_names;
     return table;
+}
+
+const message_type* interned_foreign_type(const hash_and_layout& key) {
+    const message_type* const named = interned_type(key.first);
+    const std::lock_guard guard(interned().mutex);
+    auto& types = interned().foreign_types;
+    if (named == nullptr || (types.size() >= placeholders_max && !types.contains(key)))
+        return nullptr;
+    return &types.try_emplace(key, *named, key.second).first->second;
 }
 
 }  // namespace
@@ -62,6 +87,38 @@ void add_type_name(std::string_view name) {
     const auto it = interned().types.find(hash);
     if (it == interned().types.end() || it->second->name != name)
         interned().add_placeholder(hash, name);
+}
+
+std::string layout_announcement(const message_type& type) {
+    payload bytes;
+    partita::encode(bytes, hash_and_layout{type.hash, type.layout(type)});
+    return announcement_mark +
+           std::string(reinterpret_cast<const char*>(bytes.bytes().data()), bytes.size());
+}
+
+bool announced_types::is_announcement(std::string_view name) {
+    return name.starts_with(announcement_mark);
+}
+
+bool announced_types::add(std::string_view announcement, bool is_client) {
+    constexpr std::size_t types_max = 4'096;
+    hash_and_layout key;
+    if (types_.size() > types_max ||
+        !partita::decode(std::as_bytes(std::span(announcement).subspan(1)), key))
+        return false;
+    const message_type* type = find_message_type(key.first, key.second);
+    if (type == nullptr && is_client) {
+        types_[key.first] = std::make_shared<foreign_type>(*temporary_type(key.first), key.second);
+        return true;
+    }
+    if (type == nullptr) type = interned_foreign_type(key);
+    types_[key.first] = {std::shared_ptr<void>(), type};  // it owns nothing
+    return type != nullptr;
+}
+
+std::shared_ptr<const message_type> announced_types::find(std::uint64_t hash) const {
+    const auto it = types_.find(hash);
+    return it == types_.end() ? nullptr : it->second;
 }
 
 void declare_channel(std::string_view name) {

@@ -1,8 +1,10 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include <partita/runtime/ids.hpp>
@@ -18,6 +20,24 @@ namespace partita::detail {
 [[nodiscard]] std::shared_ptr<const message_type> temporary_type(std::uint64_t hash);
 /// Records a type name sent by a peer.
 void add_type_name(std::string_view name);
+
+/// Announces the layout of the following messages of this type. It travels as the name of a type,
+/// which a node of release 0.5 ignores. Requires: the type has a layout.
+[[nodiscard]] std::string layout_announcement(const message_type&);
+
+/// The types of the messages on one connection, as their sender has announced them.
+class announced_types {
+   public:
+    [[nodiscard]] static bool is_announcement(std::string_view name);
+    /// Returns false if it is malformed or there are too many. The types of a client are not
+    /// interned, because an untrusted one could fill the table.
+    [[nodiscard]] bool add(std::string_view announcement, bool is_client);
+    /// Null if none was announced.
+    [[nodiscard]] std::shared_ptr<const message_type> find(std::uint64_t hash) const;
+
+   private:
+    std::map<std::uint64_t, std::shared_ptr<const message_type>> types_;
+};
 
 /// Registers a locally declared channel, exempt from the limit on peers' channels.
 void declare_channel(std::string_view name);

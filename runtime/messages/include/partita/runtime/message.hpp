@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include <partita/runtime/message_layout.hpp>
 #include <partita/runtime/wire.hpp>
 
 namespace partita {
@@ -15,6 +16,8 @@ struct message_type {
     std::uint64_t hash = 0;
     /// Prints `commit{id: {coordinator: n1, number: 1}}`, or the size if decoding fails.
     std::string (*print)(std::span<const std::byte>) = nullptr;
+    /// Null if it is unknown, as for a message from a node of release 0.5.
+    const message_layout& (*layout)(const message_type& self) = nullptr;
     [[nodiscard]] friend constexpr bool operator==(const message_type& left,
                                                    const message_type& right) {
         return left.hash == right.hash;
@@ -35,15 +38,55 @@ template <described T>
     return text;
 }
 
+template <described T>
+[[nodiscard]] const message_layout& layout_of(const message_type&) {
+    static const message_layout& layout = field_digester::build(&describe_layout<T>);
+    return layout;
+}
+
+/// How the layout of a message relates to the one that its receiver has for that name.
+struct layout_match {
+    bool is_readable = true;        ///< one is the beginning of the other
+    bool has_more = false;          ///< the message has further fields
+    std::size_t fields = SIZE_MAX;  ///< of the message, if it has fewer
+};
+[[nodiscard]] layout_match match_layouts(const message_type& sent, const message_type& own);
+
 }  // namespace detail
 
 template <described T>
-inline constexpr message_type message_type_of{
-    description_of<T>.name, name_hash(description_of<T>.name), &detail::print_message<T>};
+inline constexpr message_type message_type_of{description_of<T>.name,
+                                              name_hash(description_of<T>.name),
+                                              &detail::print_message<T>, &detail::layout_of<T>};
+
+enum class decoding : std::uint8_t { done, damaged, other_layout };
+
+/// Decodes a message that another build may have sent. Trailing fields that it lacks keep their
+/// values, and those that T lacks are ignored. Requires: both types have one name.
+template <described T>
+[[nodiscard]] decoding decode_message(const message_type& sent, const payload& bytes, T& value) {
+    detail::layout_match match;
+    if (&sent != &message_type_of<T>) [[unlikely]] {
+        match = detail::match_layouts(sent, message_type_of<T>);
+        if (!match.is_readable) return decoding::other_layout;
+        // An empty struct has a byte that is no field.
+        if (match.fields == 0 || (match.has_more && !description_of<T>.has_fields))
+            return decoding::done;
+    }
+    wire_reader reader(bytes);
+    if constexpr (requires { &wire<T>::read_first; }) {
+        if (!wire<T>::read_first(reader, value, match.fields)) return decoding::damaged;
+    } else {
+        if (!wire<T>::read(reader, value)) return decoding::damaged;
+    }
+    return reader.left() == 0 || match.has_more ? decoding::done : decoding::damaged;
+}
 
 /// Returns the type with this hash, or null if no actor of the program sends or accepts it. If
 /// several types have the same name, the result represents all of them; see print_payload().
 [[nodiscard]] const message_type* find_message_type(std::uint64_t hash);
+/// The same for a type that also has this layout.
+[[nodiscard]] const message_type* find_message_type(std::uint64_t hash, const message_layout&);
 
 /// Like `type.print`. For a type that represents several, prints each distinct way in which the
 /// bytes decode, joined by ` or `.

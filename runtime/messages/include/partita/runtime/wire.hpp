@@ -538,14 +538,18 @@ struct wire<T> {
             wire<std::remove_cvref_t<decltype(member)>>::write(out, member);
         });
     }
-    static bool read(wire_reader& reader, T& value) {
+    static bool read(wire_reader& reader, T& value) { return read_first(reader, value, SIZE_MAX); }
+    /// Leaves the later fields as they are.
+    static bool read_first(wire_reader& reader, T& value, std::size_t count) {
         bool ok = true;
+        std::size_t index = 0;
         if constexpr (!has_fields) {
             std::uint8_t byte = 0;
             ok = wire<std::uint8_t>::read(reader, byte) && byte == 0;
         }
         for_each_field(value, [&](std::string_view, auto& member) {
-            ok = ok && wire<std::remove_cvref_t<decltype(member)>>::read(reader, member);
+            if (ok && index++ < count)
+                ok = wire<std::remove_cvref_t<decltype(member)>>::read(reader, member);
         });
         return ok;
     }

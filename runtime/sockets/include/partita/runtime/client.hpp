@@ -45,11 +45,14 @@ class client {
         const auto reply = ask(message_type_of<Question>, std::move(content), timeout);
         if (!reply) return tl::unexpected(reply.error());
         Answer answer{};
-        if ((*reply)->type->hash != message_type_of<Answer>.hash ||
-            !decode((*reply)->payload, answer)) {
-            return tl::unexpected<std::string>("it answered " + std::string((*reply)->type->name));
-        }
-        return answer;
+        const message_type& type = *(*reply)->type;
+        const decoding status = type == message_type_of<Answer>
+                                    ? decode_message(type, (*reply)->payload, answer)
+                                    : decoding::damaged;
+        if (status == decoding::done) return answer;
+        return tl::unexpected<std::string>(
+            "it answered " + std::string(type.name) +
+            (status == decoding::damaged ? "" : " with another layout"));
     }
 
    private:
