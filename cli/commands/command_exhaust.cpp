@@ -212,6 +212,8 @@ std::vector<std::string> not_tried(const application& app, const fault_plan& pla
     std::vector<std::string> lines = gap_lines(gaps);
     if (app.draw_workload)
         lines.emplace_back("other workloads: other commands, and other orders and times of them");
+    if (found.has_drawn)
+        lines.emplace_back("other random numbers: actors drew them from one seed (--set seed=N)");
     if (found.stopped && found.uncontested != 0)
         lines.emplace_back("orders at nodes that have had one sender so far");
     return lines;

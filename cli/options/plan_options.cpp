@@ -110,6 +110,9 @@ fault_plan plan_of(const plan_options& options, const subject& target, const fau
     const bool lists_single_kinds = (options.kinds && !names_group(*options.kinds)) ||
                                     (!declared.kinds.empty() && !names_group(declared.kinds));
     if (!lists_single_kinds) plan.tolerance = usual.tolerance;
+    // They belong to the application's own code, whichever faults the user selects.
+    if (!app.choices.empty() && !names_kind(options.kinds.value_or(""), fault_kind::choice))
+        (void)plan.allow(fault_kind::choice);
     if (options.only) plan.nodes = nodes_named(*options.only, target);
     limit(plan, fault_kind::omission, options.omissions);
     limit(plan, fault_kind::crash, options.crashes);

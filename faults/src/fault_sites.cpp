@@ -41,6 +41,7 @@ disposition hold_for_pause(duration stall_time, direction way, bool is_packet) {
 
 void asked_sites::add(site_place place) {
     if (place >= site_place::thread) return;  // see thread_site_port
+    if (place == site_place::choice) return;  // these are few, and always asked
     if (place == site_place::at_rest) return add(asked_sites{.at_rest = true});
     const bool is_unsynced = place == site_place::unsynced;
     const bool is_packet = place >= site_place::packet;
@@ -162,6 +163,32 @@ duration fault_sites::at_thread(const thread_site& visit, bool is_offered,
     return time;
 }
 
+std::uint32_t fault_sites::ask_alternative(const site_label& label, site_place place,
+                                           std::uint32_t count) {
+    const lazy_site point(label.id(), label.parts().ordinal(), [&] { return label.text(); });
+    const envelope none{};
+    std::uint32_t alternative = 0;
+    passing context = context_of(node_id(label.parts().node()), direction::send, none, point.id);
+    context.alternatives = count;
+    context.alternative = &alternative;
+    decide(point, context, place);
+    return alternative;
+}
+
+std::uint32_t fault_sites::at_choice(node_id here, std::string_view name, std::uint32_t count) {
+    if (environment_.check_choice) environment_.check_choice(name, count);
+    if (count < 2 || chooser_ == nullptr) return 0;
+    const std::uint64_t ordinal =
+        next_ordinal({.kind = event_kind::fault, .node = here}, name_hash(name));
+    const site_label label(here.name() + " at choice " + std::string(name) + " #" +
+                           std::to_string(ordinal));
+    const std::uint32_t alternative = ask_alternative(label, site_place::choice, count);
+    if (alternative != 0)
+        injector_.note("choose " + label.text() + " as " + std::to_string(alternative), "choose",
+                       here);
+    return alternative;
+}
+
 void fault_sites::strike(node_id here, const site_action& action) {
     const envelope none{};
     injector_.expect_faulty(here);
@@ -190,6 +217,10 @@ void fault_sites::attach(node& target) {
                                                     : hook(way, message);
         });
     }
+    static_cast<running_node&>(target).on_choice = [this, here](std::string_view name,
+                                                                std::uint32_t count) {
+        return at_choice(here, name, count);
+    };
     active_.apply_to(target);
     if (!follows_events()) return;
     event_gate& gate = *this;

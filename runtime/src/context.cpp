@@ -5,6 +5,7 @@
 #include <partita/runtime/context_access.hpp>
 #include <partita/runtime/fiber_context.hpp>
 #include <partita/runtime/membership.hpp>
+#include <partita/runtime/trial_resources.hpp>
 
 #include "live_node.hpp"
 
@@ -19,7 +20,17 @@ caller context::caller() const { return cell_->caller; }
 time_point context::now() const { return home_->actor_clock->now(); }
 const std::vector<node_id>& context::members() const { return home_->overlay->members(); }
 actor_id context::peer(node_id id) const { return actor_id{id, cell_->name_digest}; }
-random_source& context::random() { return cell_->random(*home_->ports.random); }
+
+random_source& context::random() {
+    if (trial_resources* const trial = home_->resources()) trial->has_drawn = true;
+    return cell_->random(*home_->ports.random);
+}
+
+std::uint32_t context::choose(std::string_view name, std::size_t count) {
+    if (!home_->on_choice || home_->stopping) return 0;
+    return home_->on_choice(name,
+                            static_cast<std::uint32_t>(std::min<std::size_t>(count, UINT32_MAX)));
+}
 
 // ---- the disk ----------------------------------------------------------------------------------
 

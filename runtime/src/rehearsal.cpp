@@ -204,6 +204,10 @@ class rehearsal::sandbox final : private clock_port,
             node = running_node::make(id, {}, node_ports,
                                       std::make_unique<preset_overlay>(id, members_), stacks_);
             node->set_clock(std::make_shared<actor_clock>(*this));
+            node->on_choice = [this](std::string_view, std::uint32_t) {
+                is_isolated_ = false;
+                return 0U;
+            };
         }
         return static_cast<detail::live_node&>(*node);
     }

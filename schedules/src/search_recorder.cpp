@@ -98,6 +98,7 @@ void recorder::count(const decision_set& decisions, const trial_report& report) 
     if (size != 0) record_tried(decisions.back());
     summary.virtual_time_max = std::max(summary.virtual_time_max, report.virtual_time);
     summary.overlapping_max = std::max(summary.overlapping_max, report.overlapping);
+    summary.has_drawn = summary.has_drawn || report.has_drawn;
     summary.lost += report.lost ? 1 : 0;
     summary.passed += report.verdict == verdict::holds ? 1 : 0;
     summary.inconclusive += report.verdict == verdict::inconclusive ? 1 : 0;

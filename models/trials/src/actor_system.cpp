@@ -31,6 +31,9 @@ class actor_judge final : public trial_judge {
 class actor_fault_rules final : public fault_rules {
    public:
     result<void> check_kind(const application& app, fault_kind kind) const override {
+        if (kind == fault_kind::choice && app.choices.empty())
+            return fail(error_code::unknown_name, "application " + app.name + " declares no choice",
+                        "choice");
         if (!row_of(kind).needs_program) return {};
         const std::string name(to_text(kind));
         return fail(
@@ -50,10 +53,11 @@ class actor_fault_rules final : public fault_rules {
                           std::span<const node_id>) const override {
         return true;
     }
-    fault_plan usual_plan(const application&) const override {
+    fault_plan usual_plan(const application& app) const override {
         fault_plan plan;
         for (const fault_kind kind : all_fault_kinds()) {
-            if (row_of(kind).usual && !row_of(kind).needs_program) (void)plan.allow(kind);
+            if ((row_of(kind).usual || kind == fault_kind::choice) && check_kind(app, kind))
+                (void)plan.allow(kind);
         }
         return plan;
     }

@@ -144,6 +144,8 @@ result<void> resolve_action(const prepared_schedule& base, const site_label& sit
     if (action.form->verb == "rewrite" &&
         std::ranges::count(app.rewrites, action.arguments.text, &message_rewrite::name) == 0)
         return undeclared(app, "rewrite", action.arguments.text);
+    if (action.kind == fault_kind::choice && !app.choices.contains(site.parts().object()))
+        return undeclared(app, "choice", std::string(site.parts().object()));
     if (action.form->argument != fault_word::rest) return {};
     // Parse the equivalent fault step on the node of the site.
     const std::vector<std::string>& words = action.arguments.words;

@@ -63,7 +63,8 @@ struct local_runner::engine {
     void offer(const std::vector<node_id>& cluster) {
         if (nodes == cluster) return;
         nodes = cluster;
-        actions = actions_of({plan, application.rewrites, nodes, custom});
+        actions =
+            actions_of({plan, application.rewrites, nodes, custom, application.alternatives_max()});
         alternatives.clear();
         for (const site_action& each : actions)
             alternatives.push_back(words.add_action(std::string(each.form->verb), words_of(each)));

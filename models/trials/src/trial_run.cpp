@@ -150,6 +150,7 @@ class trial_run final : private venue, private trial_control {
         chooser_.report(report);
         if (races_ != nullptr) races_->report(report);
         report.unobservable = nemesis_.unobservable();
+        report.has_drawn = resources_.has_drawn && !attachment_;
         report.named_holds = nemesis_.waits().named();
         if (meter_) fill_tally(report);
         if (meter_) report.tally.unshared = beginning_.unshared();
@@ -275,6 +276,7 @@ class trial_run final : private venue, private trial_control {
         hooks.seed = world_.seed_of("nemesis");
         hooks.find = [this](node_id id) -> node* { return world_.find(id); };
         hooks.links_changed = [this] { world_.links_changed(); };
+        hooks.check_choice = [this](auto... it) { schedule_.application->check_choice(it...); };
         hooks.custom = [this](const read_fault& fault) {
             return apply_custom(schedule_, world_, fault);
         };

@@ -113,7 +113,8 @@ void search_space::measure(const measured_trial& trial) {
         };
         const fault_form actions{
             kind, std::string(to_text(kind)), has_streams ? nullptr : placement,
-            gen::drawn_actions(kind, {plan, app.rewrites, nodes, custom}), has_step(placement)};
+            gen::drawn_actions(kind, {plan, app.rewrites, nodes, custom, app.alternatives_max()}),
+            has_step(placement)};
         if (has_streams && row.in_programs.is_hidden_by_tcp && !trial.has_datagrams) {
             hidden_kinds.push_back(kind);
         } else if (!has_streams || row.in_programs.has_other_forms(plan)) {

@@ -213,16 +213,20 @@ void site_noise::add_light(trial_draft& draft, std::span<const moment> earlier) 
         const fault_kind kind = space_.forms[index].kind;
         // Few programs mind these, so they wait until the usual faults have had their turn.
         if (kind == fault_kind::segmentation && space_.draws < odds::rounds_max) continue;
+        // Such a site exists only for its fault, so a trial may have the fault at all of them.
+        const bool has_own_sites = kind == fault_kind::choice;
         // These two leave nodes with different knowledge.
         const bool is_usual =
-            kind == fault_kind::omission ||
+            has_own_sites || kind == fault_kind::omission ||
             kind == (space_.plan.allows(fault_kind::reordering) ? fault_kind::reordering
                                                                 : fault_kind::delay);
         if (*gen::one_in(odds::trials_per_unusual_noise) == is_usual) continue;
         random_source random(*gen::seed());
         for (const auto& [type, form, weight, hits] : sources) {
             if (*gen::coin()) continue;
-            const std::int64_t sites_per_fault = *gen::magnitude(2, odds::sites_per_noise_max);
+            const std::int64_t sites_per_fault =
+                has_own_sites && *gen::coin() ? *gen::between(1, 2)
+                                              : *gen::magnitude(2, odds::sites_per_noise_max);
             for (const auto& [stem, each] : type->stems) {
                 std::optional<drafted_fault> fault;
                 const auto first = static_cast<std::int64_t>(counts.of(each));
@@ -232,6 +236,7 @@ void site_noise::add_light(trial_draft& draft, std::span<const moment> earlier) 
                     if (!fault && !(fault = fault_in(each, *form, draft))) break;
                     set_ordinal(std::get<deviation>(fault->line), first + left);
                     draft.add_light(*fault);
+                    if (kind == fault_kind::choice) fault.reset();
                 }
             }
         }

@@ -90,15 +90,17 @@ struct passing {
     site_id site;
     random_source& random;
     const std::vector<message_rewrite>& rewrites;
-    std::span<const read_fault> lasting;  ///< the active faults
-    bool settling = false;                ///< if true, no new fault becomes active
-    time_point now{};                     ///< set where a fault may be chosen
-    disk_operation* operation = nullptr;  ///< null for a message
-    machine_port* machine = nullptr;      ///< of `here`, if the faults of programs apply to it
-    bool is_outside = false;              ///< the message is from or to a node outside the cluster
-    duration* stall = nullptr;            ///< null unless it is the site of a thread
-    bool is_offered = true;               ///< if false, only a schedule can place a fault here
-    loopback_effect* loopback = nullptr;  ///< null unless it is a site on the loopback interface
+    std::span<const read_fault> lasting;   ///< the active faults
+    bool settling = false;                 ///< if true, no new fault becomes active
+    time_point now{};                      ///< set where a fault may be chosen
+    disk_operation* operation = nullptr;   ///< null for a message
+    machine_port* machine = nullptr;       ///< of `here`, if the faults of programs apply to it
+    bool is_outside = false;               ///< the message is from or to a node outside the cluster
+    duration* stall = nullptr;             ///< null unless it is the site of a thread
+    bool is_offered = true;                ///< if false, only a schedule can place a fault here
+    loopback_effect* loopback = nullptr;   ///< null unless it is a site on the loopback interface
+    std::uint32_t alternatives = 0;        ///< of a site that asks for one of several
+    std::uint32_t* alternative = nullptr;  ///< receives it; null at other sites
 
     /// Whether the message is at the fault's node and, if the fault names a peer, has these two as
     /// its endpoints, regardless of relays. To block a link, use a partition.
@@ -153,6 +155,7 @@ struct site_offer {
     const std::vector<message_rewrite>& rewrites;
     const std::vector<node_id>& nodes;
     const std::vector<fault_step>& custom;  ///< application-defined, without the target node
+    std::uint32_t alternatives_max = 2;     ///< of the choices of the application
 };
 
 /// The sites at which a schedule may place an action. A search offers it at all of them, except
@@ -168,6 +171,7 @@ enum class site_place : std::uint8_t {
     writing,          ///< at `NODE at write FILE` only
     unsynced,         ///< at `NODE at VERB FILE`, when the node crashes before it is synced
     at_rest,          ///< at `NODE at rest FILE`, for each file that survives a crash of the node
+    choice,           ///< at `NODE at choice NAME`; see context::choose()
     packet,           ///< at `NODE at send|receive MESSAGE` only
     received_packet,  ///< at `NODE at receive MESSAGE` only; NODE may be outside the cluster
     thread,           ///< at `NODE [thread N] at PLACE`; NODE may be outside the cluster

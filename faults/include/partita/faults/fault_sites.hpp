@@ -80,6 +80,9 @@ class fault_sites final : private event_gate {
                                                        site_place);
     /// Records that a fault has an effect for this much longer.
     void extend_faults(duration);
+    [[nodiscard]] std::uint32_t at_choice(node_id, std::string_view name, std::uint32_t count);
+    /// Returns 0 unless a deviation selects another.
+    [[nodiscard]] std::uint32_t ask_alternative(const site_label&, site_place, std::uint32_t count);
     void choose_at_disk(node_id, disk_operation&);
     void choose_between_sent_to(const envelope&);
     void choose_at_moment(node_id, const site&, const envelope&);

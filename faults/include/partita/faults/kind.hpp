@@ -42,7 +42,8 @@
     row(recreate) \
     row(reboot) \
     row(error_reply) \
-    row(hang)
+    row(hang) \
+    row(choice)
 // clang-format on
 
 namespace partita {

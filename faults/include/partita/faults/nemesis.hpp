@@ -48,6 +48,8 @@ struct nemesis_environment {
     arrival_listener* arrivals = nullptr;  ///< null unless a search explores message orders
     /// Whether the faults of programs apply. The packets of outside nodes are then sites for them.
     bool has_programs = false;
+    /// Throws if an actor may not ask for that choice. May be null.
+    std::function<void(std::string_view name, std::uint32_t count)> check_choice{};
 };
 
 /// Begins and ends the faults of a trial, as steps or the chooser request. Faults are defined by

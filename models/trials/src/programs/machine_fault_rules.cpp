@@ -40,8 +40,8 @@ class machine_fault_rules final : public fault_rules {
         if (const std::string_view missing = missing_for(app, kind); !missing.empty())
             return fail(error_code::unknown_name, name + " needs " + std::string(missing), name);
         if (row_of(kind).in_programs.use != program_use::never) return {};
-        return fail(error_code::unknown_name,
-                    name + " holds the timers and messages of actors, not those of programs", name);
+        return fail(error_code::unknown_name, name + " is a fault of actors, not of programs",
+                    name);
     }
 
     result<void> check_site(const application& app, const settings& parameters,

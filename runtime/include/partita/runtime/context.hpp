@@ -198,6 +198,11 @@ class context {
     /// This actor's own random stream, seeded by node and actor name, so that an extra draw does
     /// not affect other actors.
     [[nodiscard]] random_source& random();
+    /// Returns a number below `count` that the search selects. In production and in an undisturbed
+    /// trial, it is 0. Declare the name with application_builder::choice.
+    [[nodiscard]] std::uint32_t choose(std::string_view name, std::size_t count);
+    /// Whether to take a rare path: a choice between false and true.
+    [[nodiscard]] bool rarely(std::string_view name) { return choose(name, 2) != 0; }
     /// Storage that survives a crash. Shared by the node's actors, so prefix your keys.
     [[nodiscard]] storage_port& storage();
     /// Writes a batch to storage() asynchronously; the actor later receives `written`. A node's

@@ -121,6 +121,9 @@ class running_node : public node {
     /// Like stop(), for a crash, possibly inside a handler. Records held messages as dropped.
     void crash();
 
+    /// Answers context::choose(). If it is null, the answer is 0.
+    std::function<std::uint32_t(std::string_view name, std::uint32_t count)> on_choice;
+
    protected:
     running_node() = default;
 

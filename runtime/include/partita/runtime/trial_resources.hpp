@@ -74,6 +74,7 @@ struct trial_resources {
     std::vector<std::pair<std::string, time_point>> test_starts{};
     std::map<node_id, std::uint64_t> system_calls{};     ///< by machine
     std::map<node_id, std::uint64_t> work_by_machine{};  ///< since the end of the set-up
+    bool has_drawn = false;                              ///< an actor has called context::random()
 };
 
 }  // namespace partita

@@ -124,6 +124,7 @@ struct certificate {
     std::string bound;                            ///< describes that bound
     std::vector<failing_trial> minimal_failing;   ///< fewest decisions first, then search order
     std::optional<violation> first_inconclusive;  ///< the reason of the first such trial
+    bool has_drawn = false;                       ///< in any trial; see trial_report
 };
 
 /// Tries every subset of the decisions that `base` offers (Partisan's powerset), smallest first,

@@ -290,6 +290,7 @@ struct trial_report {
     bool is_timed_out = false;
     /// By the index of a deviation that has a time_window: the ordinal of the site that it has met.
     std::map<std::uint64_t, std::uint64_t> fixed_ordinals{};
+    bool has_drawn = false;  ///< an actor has drawn random numbers, which follow the seed
 };
 
 /// Whether two trials of one schedule had the same trace and the same output.

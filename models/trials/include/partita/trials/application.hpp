@@ -475,6 +475,9 @@ struct application {
     std::vector<node_id> containers;
     bool has_tests = false;  ///< existing tests are its workload; see docs/calls.md
 
+    /// By name, the most alternatives of each choice of actors; see application_builder::choice.
+    std::map<std::string, std::uint32_t, std::less<>> choices;
+
     application();
     application(const application&);
     application(application&&) noexcept;
@@ -484,6 +487,9 @@ struct application {
 
     [[nodiscard]] const command_definition* find_command(std::string_view) const;
     [[nodiscard]] const custom_fault* find_custom_fault(std::string_view) const;
+    /// Throws std::invalid_argument unless `choices` allows it.
+    void check_choice(std::string_view choice, std::uint32_t count) const;
+    [[nodiscard]] std::uint32_t alternatives_max() const;
 };
 
 /// Parses a built-in or custom fault step.
@@ -556,6 +562,9 @@ class application_builder {
     application_builder& tells(told_note);
     /// Declares a point in the code, `self.note(reached{name})`, that a search should reach.
     application_builder& reachable(std::string_view name, std::string_view description);
+    /// Declares a name for context::choose() or context::rarely(), and the most alternatives that it
+    /// has. Throws std::invalid_argument unless that is one plain word and 2 to 256.
+    application_builder& choice(std::string_view name, std::uint32_t alternatives_max = 2);
 
     /// Adds a typed corruption: `rewrite n1 -> n2 prepared #1 as NAME`. Defined in
     /// `<partita/trials/rewrite.hpp>`.
