@@ -290,6 +290,7 @@ replay_output replay_here(const application& application, const recording& input
         const std::string& label = input.schedule.deviations.at(index).site.text();
         const bool between = is_site_of(site_place::node_end, label);
         if (between && !is_site_of(site_place::node, label)) result.met[index] = true;
+        if (is_site_of(site_place::backlog, label)) result.met[index] = true;
     }
     const settings config = value_or_throw(settings_of(application, input.schedule.application));
     const compared_recordings found =

@@ -30,6 +30,7 @@ bool is_site_of(site_place place, const site_parts& site) {
     const bool is_timer = verb == site_of(event_kind::fire).verb;
     if (place == site_place::local) return is_timer || verb == site_of(event_kind::local).verb;
     const std::string_view file = site.object();
+    if (place == site_place::backlog) return verb == "backlog" && file.empty();
     if (place == site_place::choice) return verb == "choice" && !file.empty();
     if (verb == to_text(disk_verb::rest)) return place == site_place::at_rest && !file.empty();
     if (verb == to_text(disk_verb::attributes) || verb == to_text(disk_verb::clear))
@@ -111,6 +112,7 @@ place_words words_for(site_place place) {
     if (place == site_place::local)
         return {"NODE at timer|local TYPE", "'n1 at timer retry #1' or 'n1 at local written #1'"};
     if (place == site_place::choice) return {"NODE at choice NAME", "'n1 at choice slot #1'"};
+    if (place == site_place::backlog) return {"NODE at backlog", "'n1 at backlog #1'"};
     if (place == site_place::writing) return {"NODE at write FILE", write};
     if (place == site_place::at_rest) return {"NODE at rest FILE", "'n1 at rest db #1'"};
     if (place >= site_place::disk) return {"NODE at VERB FILE", write};

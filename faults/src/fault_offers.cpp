@@ -108,17 +108,19 @@ void fault_offers::take(const site_action& action, const passing& context) {
 
 bool fault_offers::may_affect_nodes() const {
     return std::ranges::any_of(alternatives_, [this](const auto& each) {
-        return each.second->form->at_node() && budget_.permits(each.second->kind, {});
+        return each.second->form->at_node() && each.second->kind != fault_kind::backlog &&
+               budget_.permits(each.second->kind, {});
     });
 }
 
-/// A fault of a message for a crashed node has no effect. A crash has the same effect as at the
+/// A fault of a message for a crashed node has no effect without a backlog. A crash has the same effect as at the
 /// previous site of its node, if no time has passed and nothing observable has happened.
 bool fault_offers::is_unobservable(action_id id, const site_action& action,
                                    const passing& context) {
     if (environment_.observable == nullptr || action.arguments.time != duration{0}) return false;
     if (!action.form->at_node())
-        return !context.message.is_letter && nodes_.is_crashed(context.message.link_to);
+        return !context.message.is_letter && nodes_.is_crashed(context.message.link_to) &&
+               !plan_->allows(fault_kind::backlog);
     // When the world is quiet also depends on the steps, and on the timers that a handler began.
     const bool awaits_quiet = action.form->argument == fault_word::own;
     if (action.kind != fault_kind::crash || awaits_quiet || !waits_.empty()) return false;

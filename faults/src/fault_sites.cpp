@@ -41,7 +41,7 @@ disposition hold_for_pause(duration stall_time, direction way, bool is_packet) {
 
 void asked_sites::add(site_place place) {
     if (place >= site_place::thread) return;  // see thread_site_port
-    if (place == site_place::choice) return;  // these are few, and always asked
+    if (place == site_place::choice || place == site_place::backlog) return;  // always asked
     if (place == site_place::at_rest) return add(asked_sites{.at_rest = true});
     const bool is_unsynced = place == site_place::unsynced;
     const bool is_packet = place >= site_place::packet;
@@ -119,6 +119,7 @@ void fault_sites::decide(const site& point, passing context, site_place here, di
         const bool stops = action->kind == fault_kind::crash || action->kind == fault_kind::pause;
         const bool is_up = stops ? environment_.control->is_up(context.here) : was_up;
         const bool possible = here == site_place::unsynced || here == site_place::at_rest ||
+                              here == site_place::backlog ||
                               nodes_.returns_when_quiet(context.here) ||
                               (at_node ? is_up : !sum.dropped);
         // A crash at the same site has taken the machine with it.
@@ -187,6 +188,13 @@ std::uint32_t fault_sites::at_choice(node_id here, std::string_view name, std::u
         injector_.note("choose " + label.text() + " as " + std::to_string(alternative), "choose",
                        here);
     return alternative;
+}
+
+bool fault_sites::keeps_backlog(node_id here, std::uint64_t crash) {
+    const site_label label(here.name() + " at backlog #" + std::to_string(crash));
+    if (ask_alternative(label, site_place::backlog, 2) == 0) return false;
+    injector_.note("deliver " + label.text(), "deliver", here);
+    return true;
 }
 
 void fault_sites::strike(node_id here, const site_action& action) {

@@ -74,6 +74,7 @@ void world::start(const std::vector<node_id>& names, start_function boot_node) {
 
 void world::boot(host& machine) {
     machine.started = true;
+    if (machine.past) machine.past->last_boot = trace_.size();
     node_options options = options_.node;
     options.incarnation = machine.incarnation;
     ports node_ports;
@@ -99,6 +100,7 @@ void world::boot(host& machine) {
     start_(*machine.running);
     in_event_ = outer;
     network_->connections.started(host_index(machine.id));
+    if (machine.past && machine.running) release_backlog(machine);
 }
 
 // ---- the clock ---------------------------------------------------------------------------------
@@ -137,7 +139,7 @@ bool world::admits_local(host& machine, pending& event) {
 [[gnu::always_inline]] inline void world::handle_at(host& machine, pending&& event) {
     if (!machine.running || (event.incarnation != machine.incarnation &&
                              event.incarnation != detail::any_incarnation)) [[unlikely]] {
-        return lose(event, machine.running ? "connection lost" : "node down");
+        if (!carries_over(machine, event)) return;
     }
     running_node& instance = *machine.running;
     if (event.kind > pending_kind::timer && options_.peer_changed) [[unlikely]]
@@ -149,6 +151,8 @@ bool world::admits_local(host& machine, pending& event) {
             if (const std::string_view reason = network_->lanes().why_lost(event.subject);
                 !reason.empty())
                 return lose(event, reason);
+            if (machine.past && event.message->cause.value > machine.past->last_boot)
+                machine.past->new_lanes.insert(event.message->link_from);
             return instance.deliver(std::move(event.message));
         case pending_kind::local:
             if (options_.admits_local && !admits_local(machine, event)) return;

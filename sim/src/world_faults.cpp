@@ -67,6 +67,9 @@ void world::crash(node_id id) {
     std::erase(returning_, host_index(id));
     if (!machine.running) return;
     record_node(event_kind::crash, id);
+    if (!machine.past) machine.past = std::make_unique<host::crash_history>();
+    machine.past->crashes.push_back({trace_.size()});
+    machine.past->new_lanes.clear();
     machine.running->crash();
     crashed_nodes_.push_back(std::move(machine.running));
     if (machine.paused || machine.catching_up) --stalls_;

@@ -3,6 +3,8 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -32,6 +34,17 @@ struct world::host {
     random_source link_random{0};
     // destination << 32 | lane index, channel
     std::map<std::pair<std::uint64_t, std::uint64_t>, time_point> lane_ends;
+
+    /// What decides whether a message reaches a later incarnation.
+    struct crash_history {
+        std::vector<event_id> crashes;
+        std::uint64_t last_boot = 0;            // the size of the trace
+        std::map<std::uint64_t, bool> answers;  // of world_options::keeps_backlog
+        std::vector<std::pair<time_point, detail::pending>> backlog;
+        std::optional<time_point> release_time;  // of the last backlog
+        std::set<node_id> new_lanes;  // the senders whose lanes have reached this incarnation
+    };
+    std::unique_ptr<crash_history> past;  // null before the first crash
 };
 
 }  // namespace partita

@@ -237,6 +237,10 @@ class trial_run final : private venue, private trial_control {
                        nemesis_.admits_local(message);
             };
             options.timer_cancelled = [this](timer_id timer) { nemesis_.waits().cancel(timer); };
+            if (has_backlogs(*schedule_.application))
+                options.keeps_backlog = [this](auto... it) {
+                    return nemesis_.keeps_backlog(it...);
+                };
             options.event_done = [this] { nemesis_.after_event(); };
             options.take_released = [this](node_id id) { return nemesis_.waits().take_next(id); };
         }

@@ -214,7 +214,7 @@ void site_noise::add_light(trial_draft& draft, std::span<const moment> earlier) 
         // Few programs mind these, so they wait until the usual faults have had their turn.
         if (kind == fault_kind::segmentation && space_.draws < odds::rounds_max) continue;
         // Such a site exists only for its fault, so a trial may have the fault at all of them.
-        const bool has_own_sites = kind == fault_kind::choice;
+        const bool has_own_sites = kind == fault_kind::choice || kind == fault_kind::backlog;
         // These two leave nodes with different knowledge.
         const bool is_usual =
             has_own_sites || kind == fault_kind::omission ||

@@ -172,6 +172,7 @@ enum class site_place : std::uint8_t {
     unsynced,         ///< at `NODE at VERB FILE`, when the node crashes before it is synced
     at_rest,          ///< at `NODE at rest FILE`, for each file that survives a crash of the node
     choice,           ///< at `NODE at choice NAME`; see context::choose()
+    backlog,          ///< at `NODE at backlog`, when a crash is about to lose its first message
     packet,           ///< at `NODE at send|receive MESSAGE` only
     received_packet,  ///< at `NODE at receive MESSAGE` only; NODE may be outside the cluster
     thread,           ///< at `NODE [thread N] at PLACE`; NODE may be outside the cluster

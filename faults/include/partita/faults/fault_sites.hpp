@@ -50,6 +50,7 @@ class fault_sites final : private event_gate {
     [[nodiscard]] duration at_thread(const thread_site&, bool is_offered,
                                      loopback_effect* = nullptr);
     [[nodiscard]] bool admits_local(envelope_ptr&);
+    [[nodiscard]] bool keeps_backlog(node_id, std::uint64_t crash);
     void at_timer(node_id, const envelope&);
     void at_peer(node_id, node_id peer);
     void before_command(std::uint64_t number);

@@ -43,7 +43,8 @@
     row(reboot) \
     row(error_reply) \
     row(hang) \
-    row(choice)
+    row(choice) \
+    row(backlog)
 // clang-format on
 
 namespace partita {

@@ -89,6 +89,10 @@ class nemesis final {
     /// Call when a timer, the receipt of a write or a message of a node to itself is due. False: it
     /// waits, and message_waits::take_next() returns it later.
     [[nodiscard]] bool admits_local(envelope_ptr& message) { return sites_.admits_local(message); }
+    /// Whether the messages that the node misses through that crash, from 1, reach it later.
+    [[nodiscard]] bool keeps_backlog(node_id id, std::uint64_t crash) {
+        return sites_.keeps_backlog(id, crash);
+    }
     /// Call before the node learns that a peer came up or went down.
     void at_peer(node_id id, node_id peer) { sites_.at_peer(id, peer); }
     /// Call after all immediate effects of an event are complete.

@@ -79,6 +79,9 @@ struct world_options {
     std::function<bool(envelope_ptr&)> admits_local;
     /// Called when a timer is cancelled, which admits_local may have taken. May be empty.
     std::function<void(timer_id)> timer_cancelled;
+    /// Whether the messages that a node misses through a crash reach its next incarnation. Called
+    /// at the first such message of each crash; these count from 1. Empty: they are lost.
+    std::function<bool(node_id, std::uint64_t crash)> keeps_backlog{};
 };
 
 /// Why a world has stopped.
@@ -193,6 +196,10 @@ class world final : private clock_port,
     void catch_up(host&);
     void schedule_catch_up(const host&);
     void lose(const detail::pending&, std::string_view reason);
+    /// For an event of an incarnation that has ended. Returns true if the present one handles it.
+    [[nodiscard]] bool carries_over(host&, detail::pending&);
+    [[nodiscard]] bool can_carry_over(const host&, const detail::pending&) const;
+    void release_backlog(host&);
     std::uint64_t push(time_point, detail::pending&&);
     std::uint64_t push_for(std::uint32_t index, detail::pending_kind, time_point, envelope_ptr&&);
     /// Throws std::out_of_range for an unknown node.
