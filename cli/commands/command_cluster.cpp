@@ -66,23 +66,49 @@ cluster_run run_cluster(const subject& target, const cluster_arguments& args) {
 
 struct cluster_report : outcome_fields {
     std::size_t processes = 0;
+    partita::verdict simulated_verdict{};
+    bool differs_from_simulation = false;
     std::uint64_t events = result.counters.events;
     duration real_time_ns = result.counters.virtual_time;
 };
 PARTITA_PARTIAL_MESSAGE(cluster_report, application, verdict, violation, history, events,
-                        real_time_ns, processes, not_met, schedule, trace)
+                        real_time_ns, processes, not_met, simulated_verdict,
+                        differs_from_simulation, schedule, trace)
+
+bool has_same_end(const outcome& one, const outcome& other) {
+    return one.verdict == other.verdict &&
+           (!one.violation || one.violation->kind == other.violation.value().kind);
+}
+
+/// Requires: the two trials end differently.
+std::string format_difference(const subject& target, const outcome& real, const outcome& simulated,
+                              const isolation_options& isolation) {
+    std::string text =
+        "differs from the simulation, whose verdict is: " +
+        std::string(to_text(simulated.verdict)) +
+        (simulated.violation ? " (" + legible(simulated.violation->kind) + ")\n" : "\n");
+    schedule with_backlogs = target.base;
+    std::string lines;
+    for (const std::string_view label : simulated.sites) {
+        if (!is_site_of(site_place::backlog, label)) continue;
+        const deviation line{"deliver", site_label(label), {}};
+        if (std::ranges::count(with_backlogs.deviations, line) != 0) continue;
+        with_backlogs.deviations.push_back(line);
+        lines += "    " + to_text(line) + "\n";
+    }
+    if (!lines.empty() && has_same_end(run_isolated(target.app, with_backlogs, isolation), real))
+        text += "the simulation agrees if its messages also reach a restarted node:\n" + lines;
+    return text;
+}
 
 /// Returns the command that replays the recording, or else one that simulates the schedule if
 /// that has the same result.
-std::string replay_command(const session& invocation, const subject& target, const outcome& real,
+std::string replay_command(const session& invocation, const subject& target, bool differs,
                            const cluster_arguments& args) {
     if (args.record)
         return "replay: " + legible_command({invocation.program, "replay", *args.record}) + "\n";
-    const outcome simulated =
-        run_isolated(target.app, target.base, isolation_of({.watchdog = args.watchdog}));
-    if (simulated.violation && real.violation && simulated.violation->kind == real.violation->kind)
-        return run_line(invocation, target, target.base);
-    return "the simulation does not fail in the same way; to replay, run with --record FILE\n";
+    return differs ? "to replay, run with --record FILE\n"
+                   : run_line(invocation, target, target.base);
 }
 
 /// Real nodes use the local disk, where no faults are injected.
@@ -134,8 +160,12 @@ int cluster_command(const session& invocation, cluster_arguments args) {
     process_runner trials(target.app, {}, {});
     value_or_throw(check_message_types(target.app, target.base, result.trial, trials));
     const int code = exit_code_of_run(target, result.trial);
+    const isolation_options isolation = isolation_of({.watchdog = args.watchdog});
+    const outcome simulated = run_isolated(target.app, target.base, isolation);
+    const bool differs = !has_same_end(result.trial, simulated);
     if (args.json) {
-        print_json(cluster_report{{target.base, result.trial, args.trace}, result.processes});
+        print_json(cluster_report{
+            {target.base, result.trial, args.trace}, result.processes, simulated.verdict, differs});
         return code;
     }
     std::string table;
@@ -144,8 +174,9 @@ int cluster_command(const session& invocation, cluster_arguments args) {
     print_with_table(
         compares ? table + format_scenario(*target.story, result.trial)
                  : format_trial(target.app, result.trial, target.base, table, result.processes));
+    if (differs) print(format_difference(target, result.trial, simulated, isolation));
     if (!compares && code != exit_code::holds)
-        print(replay_command(invocation, target, result.trial, args));
+        print(replay_command(invocation, target, differs, args));
     return code;
 }
 
