@@ -1,8 +1,10 @@
 #include <partita/faults/kind.hpp>
 #include <partita/testing/fault_test.hpp>
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
+#include <iterator>
 #include <memory>
 #include <set>
 
@@ -27,17 +29,21 @@ struct fault_class {
     fault_plan plan;
 };
 
-std::vector<fault_class> fault_classes() {
+std::vector<fault_class> fault_classes(const application& app, std::uint32_t faults_max) {
     std::vector<fault_class> all;
     for (const fault_kind kind : usual_fault_kinds()) {
+        if (kind == fault_kind::backlog) continue;      // the class `restart` includes it
         if (kind == fault_kind::local_order) continue;  // the class `delay` includes it
         fault_plan plan = fault_plan::of(kind);
         if (kind == fault_kind::crash) (void)plan.sized(kind, duration{0});
         all.push_back({std::string(to_text(kind)), std::move(plan)});
     }
-    all.push_back(
-        {"restart",
-         fault_plan::of(fault_kind::crash).sized(fault_kind::crash, std::chrono::seconds(1))});
+    fault_plan restarts = fault_plan::of(fault_kind::crash, faults_max).allow(fault_kind::backlog);
+    std::vector<duration> downtimes{std::chrono::seconds(1)};
+    std::ranges::remove_copy(restarts.sizes_of(fault_kind::crash), std::back_inserter(downtimes),
+                             duration{0});
+    all.push_back({"restart", restarts.sized(fault_kind::crash, std::move(downtimes))});
+    if (!app.choices.empty()) all.push_back({"choice", fault_plan::of(fault_kind::choice)});
     return all;
 }
 
@@ -93,7 +99,8 @@ fault_test::result run_class(const scripted_test& test, const fault_plan& plan,
                              const std::string& name) {
     local_runner trials(test.app, plan);
     exhaust_options options;
-    options.decisions_max = test.options.faults_max;
+    // A backlog is a part of its restart, and the plan bounds those.
+    if (!plan.allows(fault_kind::backlog)) options.decisions_max = test.options.faults_max;
     options.trials_max = test.options.trials_max;
     std::set<std::pair<std::string, std::string>> failing;  // property and kind
     fault_test::result result;
@@ -136,7 +143,7 @@ std::vector<fault_test> fault_tests(std::function<void(live_trial&)> body, appli
     std::vector<fault_test> all{{"undisturbed", [test](const std::string& name) {
                                      return cli::run_undisturbed(*test, name);
                                  }}};
-    for (const cli::fault_class& each : cli::fault_classes()) {
+    for (const cli::fault_class& each : cli::fault_classes(test->app, options.faults_max)) {
         all.push_back({each.name, [test, plan = each.plan](const std::string& name) {
                            return cli::run_class(*test, plan, name);
                        }});

@@ -36,9 +36,8 @@ struct fault_test {
 };
 
 /// Returns an undisturbed test and one test per fault class. Each tries its fault at every message
-/// or node event: omission, delay (3 s), reordering (10 ms), duplication, crash, crash and restart
-/// (after 1 s), pause (3 s) or partition (isolates the node). All faults except a crash end when
-/// the body settles or returns.
+/// or node event, with the sizes that `exhaust` tries. A restart also comes after 1 s, and with or
+/// without its backlog. All faults except a crash end when the body settles or returns.
 [[nodiscard]] std::vector<fault_test> fault_tests(std::function<void(live_trial&)> body,
                                                   application, const fault_test_options& = {});
 
