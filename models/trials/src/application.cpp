@@ -314,6 +314,21 @@ application_builder& application_builder::custom_fault(const partita::custom_fau
     return *this;
 }
 
+application_builder& application_builder::eventually(
+    std::string_view name, std::string_view description,
+    std::function<std::optional<finding>(const evidence&)> check) {
+    always(name, description, std::move(check));
+    application_.properties.back().kind = property_kind::eventual;
+    return *this;
+}
+
+application_builder& application_builder::commands_respond() {
+    always("responds", "each command responds once the faults have ended",
+           [](const evidence&) { return std::nullopt; });
+    application_.properties.back().kind = property_kind::responses;
+    return *this;
+}
+
 application_builder& application_builder::overlay(const overlay_row& definition) {
     application_.overlays.push_back(definition);
     return *this;

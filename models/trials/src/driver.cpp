@@ -137,6 +137,48 @@ void driver::mark_time(bool begins_wait) {
     wait_start_ = begins_wait ? std::optional(now) : std::nullopt;
 }
 
+const property* driver::find_property(property_kind kind) const {
+    for (const property& each : schedule_.application->properties) {
+        if (each.kind == kind && (!each.usual || each.usual(schedule_.settings))) return &each;
+    }
+    return nullptr;
+}
+
+bool driver::has_phases() const {
+    const application& app = *schedule_.application;
+    return app.prologue || app.epilogue ||
+           std::ranges::any_of(app.properties,
+                               [](const property& it) { return it.kind != property_kind::safety; });
+}
+
+/// No system can promise progress while nodes are down or messages are lost.
+void driver::end_faults() {
+    if (trial_control* const simulation = control()) simulation->allow_deviations(false);
+    unwind_unless(execute(parse_fault(fault_step{"resolve_all", {}}).value()));
+}
+
+bool driver::settle_and_check() {
+    const std::span<const property> properties = schedule_.application->properties;
+    venue_.settle();
+    if (find_property(property_kind::eventual) != nullptr) {
+        // A restart may repair what violates safety. Real nodes report their traces only once.
+        if (ended() || (control() != nullptr && !check(properties, false))) return false;
+        end_faults();
+        venue_.settle();
+        has_recovered_ = true;
+    }
+    return !ended() && check(properties, false);
+}
+
+std::optional<operation> driver::finish(const open_command& open) {
+    std::optional<operation> record = venue_.finish(open.handle);
+    if (record || find_property(property_kind::responses) == nullptr || ended()) return record;
+    end_faults();
+    record = venue_.finish(open.handle);
+    if (record && control() != nullptr) control()->allow_deviations(true);
+    return record;
+}
+
 void driver::run() {
     const trial_judge& judge = *schedule_.system.judge;
     guard([&] {
@@ -153,9 +195,7 @@ void driver::run() {
         mark_time(true);
         if (app.script) app.script(*this);
         run_epilogue();
-        if (!finish_background(true)) return;
-        venue_.settle();
-        if (ended() || !check(app.properties, false)) return;
+        if (!finish_background(true) || !settle_and_check()) return;
         if (auto reason = judge.incomplete(app, [this] { return collect_evidence(); }))
             set_verdict(verdict::inconclusive, std::move(*reason));
     });
@@ -230,7 +270,7 @@ bool driver::run_command(const prepared_command& command) {
         if (const auto* const progress = command.definition->run.target<progress_command>())
             wait_for(*progress, command.command);
     }
-    auto record = venue_.finish(entry.handle);
+    auto record = finish(entry);
     return !ended() && apply_response(entry, std::move(record));
 }
 
@@ -241,7 +281,7 @@ bool driver::finish_background(bool all) {
     std::vector<open_command> rest;
     for (const open_command& each : background_) {
         if (all || venue_.is_finished(each.handle)) {
-            completions.emplace_back(each, venue_.finish(each.handle));
+            completions.emplace_back(each, finish(each));
             if (ended()) return false;
         } else {
             rest.push_back(each);
@@ -263,6 +303,11 @@ bool driver::apply_response(const open_command& open, std::optional<operation> r
         if (venue_.quiescent()) {
             set_verdict(verdict::violated,
                         {"no deadlock", "deadlock", text + " and nothing is left to happen"});
+        } else if (const property* const duty = find_property(property_kind::responses)) {
+            set_verdict(verdict::violated,
+                        {duty->name, "no response",
+                         text + " " + to_text(schedule_.application->bounds.command_max) +
+                             " after all faults have ended"});
         } else {
             set_verdict(verdict::inconclusive,
                         {"bounds", "command bound", text + " within its bound of virtual time"});
@@ -315,6 +360,7 @@ bool driver::check(std::span<const property> properties, bool all) {
     const evidence facts = collect_evidence();
     for (const property& each : properties) {
         if (!all && each.usual && !each.usual(schedule_.settings)) continue;
+        if (!all && each.kind == property_kind::eventual && !has_recovered_) continue;
         count_progress();
         const auto failure = each.check(facts);
         if (!failure) continue;

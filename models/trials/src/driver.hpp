@@ -34,6 +34,8 @@ class driver final : private live_trial {
     void run();
     [[nodiscard]] bool is_disturbed() const override { return disturbed_; }
 
+    /// Whether it may call trial_control::allow_deviations().
+    [[nodiscard]] bool has_phases() const;
     /// Call if the schedule has been replaced before its first step.
     void read_schedule_again();
     /// The clock of a time_window. Requires: a simulation.
@@ -71,6 +73,10 @@ class driver final : private live_trial {
     [[nodiscard]] bool finish_background(bool all);
     [[nodiscard]] bool apply_response(const open_command&, std::optional<operation>);
     [[nodiscard]] bool check(std::span<const property>, bool all);
+    [[nodiscard]] bool settle_and_check();
+    [[nodiscard]] const property* find_property(property_kind) const;
+    [[nodiscard]] std::optional<operation> finish(const open_command&);
+    void end_faults();
     void count_occurrences();
     void mark_time(bool begins_wait);
     void set_up();
@@ -89,6 +95,7 @@ class driver final : private live_trial {
     std::vector<node_id> crashed_;
     std::vector<node_id> down_;
     bool disturbed_ = false;
+    bool has_recovered_ = false;  // the nodes have settled after end_faults()
     bool is_in_prologue_ = false;
     bool has_run_epilogue_ = false;
     bool is_within_step_ = false;   // the steps of take() count as the current step of the schedule

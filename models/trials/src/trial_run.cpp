@@ -112,9 +112,8 @@ class trial_run final : private venue, private trial_control {
         if (attachment_) attachment_->connect();
         if (attachment_ && attachment_->has_machines && query.uses_cache)
             beginning_.begin(resources_.cache, first_sharing_phase(schedule, decisions, query));
-        // Only a prologue or an epilogue closes the gate; other trials save a call per site.
-        const bool has_phases = schedule.application->prologue || schedule.application->epilogue ||
-                                gate_.inner != &chooser_;
+        // A trial that never closes the gate saves a call per site.
+        const bool has_phases = driver_.has_phases() || gate_.inner != &chooser_;
         nemesis_.ask(has_phases ? static_cast<chooser&>(gate_) : chooser_, sites);
     }
 

@@ -119,6 +119,12 @@ struct finding {
     std::optional<program_failure> failure{};  ///< gives the violation its identity
 };
 
+enum class property_kind : std::uint8_t {
+    safety,
+    eventual,   ///< see application_builder::eventually
+    responses,  ///< see application_builder::commands_respond
+};
+
 /// A condition that must hold in every trial.
 struct property {
     std::string name;
@@ -130,6 +136,7 @@ struct property {
     /// Names the parts of the check that a user can remove one by one, such as the lines of a file.
     /// A counterexample that has lost one is stale, not fixed. Null: it has none.
     std::function<std::vector<std::string>(const settings&)> parts{};
+    property_kind kind = property_kind::safety;
 };
 
 /// A coverage goal: a condition expected in at least one trial of a search.
@@ -549,6 +556,13 @@ class application_builder {
                                 std::function<std::optional<finding>(const evidence&)>);
     /// Adds several properties.
     application_builder& always(const std::vector<property>&);
+    /// Adds a property that must hold once the faults have ended. Before it is checked, all nodes
+    /// run again, and have trial_bounds::settle_max without any fault.
+    application_builder& eventually(std::string_view name, std::string_view description,
+                                    std::function<std::optional<finding>(const evidence&)>);
+    /// Adds the property `responds`. If a command reaches trial_bounds::command_max, all faults end
+    /// and all nodes run again. It must then respond within that time.
+    application_builder& commands_respond();
     /// Declares a condition that a search should observe in at least one trial. Throws
     /// std::invalid_argument if there are more than 64.
     application_builder& sometimes(std::string_view name, std::string_view description,
