@@ -187,6 +187,8 @@ std::vector<step> restrict_commands(const application& application, const worklo
 
 schedule restrict_to_plan(const application& application, const fault_plan& plan,
                           const workload_bounds& bounds, schedule input) {
+    if (has_preconditions(application))
+        input.application.parameters.emplace(preconditions_parameter, "on");
     return plan_filter(application, plan, bounds).filter(std::move(input));
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "candidates.hpp"
+#include "command_shrinking.hpp"
 #include "reductions.hpp"
 
 namespace partita::detail {
@@ -38,7 +39,7 @@ class actor_reductions final : public reductions {
     }
 
     std::span<const shrink_pass> passes() const override {
-        static constexpr std::array<shrink_pass, 1> table{remove_and_weaken};
+        static constexpr std::array<shrink_pass, 2> table{remove_and_weaken, tidy_commands};
         return table;
     }
 

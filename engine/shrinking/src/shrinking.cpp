@@ -15,6 +15,7 @@
 #include <partita/trials/violation_kinds.hpp>
 
 #include "candidates.hpp"
+#include "command_shrinking.hpp"
 #include "metered_runner.hpp"
 #include "reductions.hpp"
 #include "shorter_trials.hpp"
@@ -50,6 +51,7 @@ void run_shrink_passes(detail::shrink_state& state) {
         state.steps.trials_max = *options.trials_max;
         state.steps.work_max = UINT64_MAX;
     }
+    detail::enforce_preconditions(state);
     state.start = steadied(failure.smallest, state.trials, options.plan ? &*options.plan : nullptr,
                            options.fixed_parameters);
     detail::shorten_trial(state);

@@ -16,6 +16,7 @@
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/programs.hpp>
+#include <partita/trials/sampling.hpp>
 #include <partita/trials/worklist_notes.hpp>
 
 namespace partita {
@@ -355,20 +356,27 @@ std::vector<parameter> common_parameters(const application& application) {
     std::vector<std::string> overlays = overlay_names();
     if (application.overlay_usual == "none") overlays.insert(overlays.begin(), "none");
     for (const overlay_row& each : application.overlays) overlays.emplace_back(each.name);
-    return {{"nodes", std::to_string(application.nodes_usual), "how many nodes, n1 to nN", {}},
-            {"seed", "0", "seed for all simulated randomness", {}},
-            {"latency",
-             "1ms",
-             "per link: 1ms, uniform:1ms..5ms, exponential:1ms+4ms, pareto:1ms*1.5..10s",
-             {}},
-            {"bandwidth", "unlimited", "per connection, such as 100MB/s", {}},
-            {"window", "unlimited", "unacknowledged bytes per connection, such as 64KB", {}},
-            {"queue", "unlimited", "queued bytes per connection, such as 256MB", {}},
-            {"overlay", application.overlay_usual,
-             "none (all nodes start connected), or an overlay that the nodes join, optionally "
-             "with options: hyparview:active=4",
-             std::move(overlays)},
-            {std::string(no_excuse_parameter), "none", "the excuses that must not apply", {}}};
+    std::vector<parameter> all{
+        {"nodes", std::to_string(application.nodes_usual), "how many nodes, n1 to nN", {}},
+        {"seed", "0", "seed for all simulated randomness", {}},
+        {"latency",
+         "1ms",
+         "per link: 1ms, uniform:1ms..5ms, exponential:1ms+4ms, pareto:1ms*1.5..10s",
+         {}},
+        {"bandwidth", "unlimited", "per connection, such as 100MB/s", {}},
+        {"window", "unlimited", "unacknowledged bytes per connection, such as 64KB", {}},
+        {"queue", "unlimited", "queued bytes per connection, such as 256MB", {}},
+        {"overlay", application.overlay_usual,
+         "none (all nodes start connected), or an overlay that the nodes join, optionally "
+         "with options: hyparview:active=4",
+         std::move(overlays)},
+        {std::string(no_excuse_parameter), "none", "the excuses that must not apply", {}}};
+    if (detail::has_preconditions(application))
+        all.push_back({std::string(detail::preconditions_parameter),
+                       "off",
+                       "skip each command whose precondition fails",
+                       {"off", "on"}});
+    return all;
 }
 
 schedule undisturbed(const application& application,

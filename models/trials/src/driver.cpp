@@ -113,9 +113,25 @@ void driver::run_epilogue() {
         app.epilogue(*this, schedule_.settings);
 }
 
+/// A command in the background may or may not take effect before this one.
+bool driver::is_allowed(const command_definition& definition, const command& request) const {
+    if (!definition.precondition) return true;
+    if (!definition.precondition(state_, request)) return false;
+    if (background_.empty()) return true;
+    std::any state = state_;
+    return std::ranges::all_of(background_, [&](const open_command& it) {
+        if (const auto& next_state = it.prepared->definition->next_state)
+            next_state(state, it.prepared->command, response::ok());
+        return definition.precondition(state, request);
+    });
+}
+
 /// Final clients must meet no fault, so a step that starts them runs the whole epilogue early.
 bool driver::take_written(const prepared_step& each) {
     const auto* const request = std::get_if<prepared_command>(&each);
+    if (request != nullptr && schedule_.checks_preconditions &&
+        !is_allowed(*request->definition, request->command))
+        return true;
     if (request == nullptr || request->definition->effect != command_effect::epilogue)
         return execute(each);
     is_within_step_ = true;

@@ -69,6 +69,7 @@ class driver final : private live_trial {
     [[nodiscard]] bool execute(const prepared_step&);
     [[nodiscard]] bool take_written(const prepared_step&);
     [[nodiscard]] bool run_command(const prepared_command&);
+    [[nodiscard]] bool is_allowed(const command_definition&, const command&) const;
     void wait_for(const progress_command&, const command&);
     [[nodiscard]] bool finish_background(bool all);
     [[nodiscard]] bool apply_response(const open_command&, std::optional<operation>);

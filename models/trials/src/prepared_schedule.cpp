@@ -14,6 +14,7 @@
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/programs.hpp>
 #include <partita/trials/requests.hpp>
+#include <partita/trials/sampling.hpp>
 
 namespace partita {
 namespace detail {
@@ -188,6 +189,8 @@ result<prepared_schedule> prepare(const application& application, const schedule
     output.link = link_of(output.settings);
     output.seed = output.settings.number("seed");
     output.refused = refused_excuses::in(input.application);
+    output.checks_preconditions =
+        has_preconditions(application) && output.settings.is(preconditions_parameter, "on");
     output.overlay = overlay_of(application, output.settings);
     if (!application.channels.empty())
         output.channels = std::make_shared<const channel_table>(application.channels);

@@ -48,6 +48,7 @@ struct prepared_schedule {
     std::vector<thread_site> stalls;          ///< the sites of its stalls
     std::vector<site_label> file_patterns;    ///< the sites that have one
     bool names_requests = false;
+    bool checks_preconditions = false;
     bool after_others = false;    ///< a decision depends on another node; see nemesis_environment
     std::vector<node_id> faulty;  ///< nodes that the schedule itself makes faulty
     /// What it was prepared from. Null unless the application has an excuse, which may need it.

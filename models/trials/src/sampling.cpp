@@ -1,5 +1,6 @@
 #include <partita/trials/sampling.hpp>
 
+#include <algorithm>
 #include <set>
 
 #include <rapidcheck/Random.h>
@@ -7,6 +8,13 @@
 #include "argument_source.hpp"
 
 namespace partita::detail {
+
+bool has_preconditions(const application& app) {
+    // Those of the commands for programs depend on no response, so no fault can break them.
+    return !app.has_slow_trials && !app.runs_programs &&
+           std::ranges::count(app.parameters, preconditions_parameter, &parameter::name) == 0 &&
+           std::ranges::any_of(app.commands, [](const auto& it) { return bool(it.precondition); });
+}
 
 std::vector<std::string> draw_arguments(const argument_generator& generator,
                                         random_source& random) {

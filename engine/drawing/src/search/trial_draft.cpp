@@ -372,6 +372,8 @@ schedule trial_draft::to_schedule(bool has_given_lines) const {
     if (space_->times_work() && !space_->commands.empty())
         output.steps = restrict_commands(space_->app, {space_->commands_max, clients},
                                          std::move(output.steps));
+    if (space_->times_work() && has_preconditions(space_->app))
+        output.application.parameters.emplace(preconditions_parameter, "on");
     if (keeps_evidence) output.steps = space_->offer.without_overwrites(std::move(output.steps));
     if (space_->is_free(disk_exits_parameter) && std::ranges::any_of(faults_, fails_disk))
         output.application.parameters.emplace(disk_exits_parameter, "restart");
