@@ -15,6 +15,7 @@
 
 #include <cli/report/certificate_text.hpp>
 #include <engine/wording/outcome_text.hpp>
+#include <partita/trials/drawn_arguments.hpp>
 
 namespace partita::cli {
 namespace {
@@ -137,7 +138,8 @@ std::vector<std::string> shortfalls_of(const application& application,
     if (!result.draws_commands) return gaps;
     if (const std::string gap = overlap_gap(application, result); !gap.empty()) gaps.push_back(gap);
     for (std::size_t index = 0; index < result.commands.size(); ++index) {
-        if (result.commands[index] == std::array<std::uint64_t, 3>{})
+        if (result.commands[index] == std::array<std::uint64_t, 3>{} &&
+            !partita::detail::is_model_command(application.commands[index]))
             gaps.push_back("the command " + application.commands[index].name);
     }
     return gaps;
@@ -204,6 +206,7 @@ coverage_report coverage_of(const subject& target, const fault_plan& plan,
     const application& app = target.app;
     coverage_report report;
     for (std::size_t index = 0; index < result.commands.size(); ++index) {
+        if (partita::detail::is_model_command(app.commands[index])) continue;
         const auto [ok, failed, unknown] = result.commands[index];
         report.commands.push_back(
             {app.commands[index].name, {{"ok", ok}, {"failed", failed}, {"unknown", unknown}}});

@@ -11,6 +11,7 @@
 #include <partita/schedules/codec.hpp>
 
 #include <partita/text/list.hpp>
+#include <partita/trials/drawn_arguments.hpp>
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/run.hpp>
 #include <partita/trials/system_kind.hpp>
@@ -191,7 +192,7 @@ result<void> check_input(const application& application, const schedule& input) 
         const step& each = input.steps[index];
         const auto* const request = std::get_if<command>(&each);
         if (request == nullptr || request->arguments.empty() ||
-            commands.steps.size() == commands_max)
+            detail::draw_in(application, each) || commands.steps.size() == commands_max)
             continue;
         std::get<command>(commands.steps.emplace_back(each)).background = true;
         step_indices.push_back(index);

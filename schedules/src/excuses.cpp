@@ -66,6 +66,8 @@ constexpr std::array all_excuses{
     excuse_row{excuse::allowed_call, "allowed-call", "a line `allow` covered {}", ""},
     excuse_row{excuse::admin_failure, "admin-failure", "the command of {} failed", ""},
     excuse_row{excuse::leaving_exit, "leaving-exit", "{} exited while it was leaving", ""},
+    excuse_row{excuse::uncertain_model, "uncertain-model",
+               "the model stopped, because unknown outcomes had left its state open", ""},
     excuse_row{excuse::gap, "gap", "a failure followed a call that is not simulated", ""},
     excuse_row{excuse::loop_pause, "loop-pause",
                "a failure followed a pause that Partita put into a loop", ""},

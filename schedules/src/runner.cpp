@@ -14,6 +14,11 @@ schedule with_named_events(schedule input, const trial_report& report) {
         });
         if (match != input.deviations.end()) *match = hold;
     }
+    for (const auto& [index, words] : report.drawn_arguments) {
+        auto* const request =
+            index < input.steps.size() ? std::get_if<command>(&input.steps[index]) : nullptr;
+        if (request != nullptr) request->arguments = words;
+    }
     for (const auto& [name, value] : report.amendments) input.application.parameters[name] = value;
     return input;
 }

@@ -67,6 +67,17 @@ elements difference(const elements& all, const elements& subset) {
     return rest;
 }
 
+std::vector<word_position> free_positions(const schedule& input, const shrink_options& options) {
+    std::vector<word_position> positions = word_positions(input);
+    if (!options.keeps_arguments) return positions;
+    std::erase_if(positions, [&](word_position it) {
+        const auto* const call =
+            it.index < input.steps.size() ? std::get_if<command>(&input.steps[it.index]) : nullptr;
+        return call != nullptr && options.keeps_arguments(*call);
+    });
+    return positions;
+}
+
 // ---- the shrink --------------------------------------------------------------------------------
 
 /// Holds the smallest schedule known to fail and tries smaller ones.
@@ -244,7 +255,7 @@ class shrinker {
     }
 
     void shorten() {
-        for (const auto position : word_positions(smallest_)) {
+        for (const auto position : free_positions(smallest_, options_)) {
             if (is_rounded(position)) {
                 shorten_in_round_steps(position);
                 continue;
@@ -436,7 +447,7 @@ class shrinker {
     }
 
     bool shorten_one() {
-        for (const auto position : word_positions(smallest_)) {
+        for (const auto position : free_positions(smallest_, options_)) {
             if (is_rounded(position)) {
                 const auto steps = round_durations_below(duration_at(position));
                 if (!steps.empty() && attempt(with_duration(position, steps.back()))) return true;

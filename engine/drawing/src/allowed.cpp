@@ -4,6 +4,7 @@
 
 #include <partita/faults/kind.hpp>
 #include <partita/text/list.hpp>
+#include <partita/trials/drawn_arguments.hpp>
 
 #include "allowed.hpp"
 
@@ -100,8 +101,11 @@ class plan_filter {
     bool allows(const command& request, std::vector<step>& prefix) {
         const command_definition* const definition = application_.find_command(request.name);
         if (commands_left_ == 0 || definition == nullptr) return false;
-        if (definition->precondition && !definition->precondition(state_, request)) return false;
-        if (definition->next_state) definition->next_state(state_, request, response::ok());
+        if (knows_state_) {
+            if (definition->precondition && !definition->precondition(state_, request))
+                return false;
+            if (definition->next_state) definition->next_state(state_, request, response::ok());
+        }
         if (clients_ != 0 && clients_ + 1 > clients_max_) {
             prefix.emplace_back(await_step{});
             clients_ = 0;
@@ -149,6 +153,8 @@ class plan_filter {
     std::size_t clients_max_;
     std::size_t commands_left_;
     std::any state_;
+    // Otherwise only the trial knows the arguments, and it checks the preconditions.
+    bool knows_state_ = std::ranges::none_of(application_.commands, has_own_generator);
     std::size_t clients_ = 0;  // background commands that may still be running
     std::array<std::uint32_t, fault_kinds> used_{};
     std::vector<open_fault> open_;

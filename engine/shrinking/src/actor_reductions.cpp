@@ -5,6 +5,8 @@
 #include <memory>
 #include <utility>
 
+#include <partita/trials/drawn_arguments.hpp>
+
 #include "candidates.hpp"
 #include "command_shrinking.hpp"
 #include "reductions.hpp"
@@ -29,17 +31,23 @@ class actor_reductions final : public reductions {
         };
     }
 
-    shrink_options shrink_options_for(const application&, const schedule&,
+    shrink_options shrink_options_for(const application& app, const schedule&,
                                       const trial_report& report,
                                       const parameter_names& fixed) const override {
         constexpr std::uint64_t work = 200'000'000;  // about half a minute
         return {.last_resort =
                     [fixed](const schedule& it) { return reductions_in_other_worlds(it, fixed); },
-                .work_max = shrink_work_for(report, work)};
+                .work_max = shrink_work_for(report, work),
+                .keeps_arguments =
+                    [&app](const command& it) {
+                        const command_definition* const definition = app.find_command(it.name);
+                        return definition != nullptr && has_own_generator(*definition);
+                    }};
     }
 
     std::span<const shrink_pass> passes() const override {
-        static constexpr std::array<shrink_pass, 2> table{remove_and_weaken, tidy_commands};
+        static constexpr std::array<shrink_pass, 3> table{remove_and_weaken, shrink_draws,
+                                                          tidy_commands};
         return table;
     }
 

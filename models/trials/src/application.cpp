@@ -15,6 +15,7 @@
 #include <partita/sim/link_model.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
+#include <partita/trials/drawn_arguments.hpp>
 #include <partita/trials/programs.hpp>
 #include <partita/trials/sampling.hpp>
 #include <partita/trials/worklist_notes.hpp>
@@ -303,6 +304,7 @@ application_builder& application_builder::custom_fault(const partita::custom_fau
         throw std::invalid_argument("fault '" + fault.usage + "' of " + application_.name + ": " +
                                     reason);
     };
+    if (detail::uses_model(fault.words)) refuse("expected words that do not depend on the model");
     if (!fault.strike) refuse("expected a function 'strike'");
     const auto parsed = parse_fault(fault_step{fault.name, {}}, {fault.name});
     const bool is_builtin = !parsed || parsed->kind != fault_kind::custom;

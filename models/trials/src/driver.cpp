@@ -95,6 +95,8 @@ void driver::guard(const std::function<void()>& body) {
     } catch (const std::exception& error) {
         set_verdict(verdict::violated, {"no failures", "exception", error.what()});
     } catch (...) {
+        if (const auto failure = current_assertion())
+            set_verdict(verdict::violated, {"assertions", failure->kind, failure->what()});
         set_verdict(verdict::violated, {"no failures", "exception", "not a std::exception"});
     }
 }
@@ -113,22 +115,10 @@ void driver::run_epilogue() {
         app.epilogue(*this, schedule_.settings);
 }
 
-/// A command in the background may or may not take effect before this one.
-bool driver::is_allowed(const command_definition& definition, const command& request) const {
-    if (!definition.precondition) return true;
-    if (!definition.precondition(state_, request)) return false;
-    if (background_.empty()) return true;
-    std::any state = state_;
-    return std::ranges::all_of(background_, [&](const open_command& it) {
-        if (const auto& next_state = it.prepared->definition->next_state)
-            next_state(state, it.prepared->command, response::ok());
-        return definition.precondition(state, request);
-    });
-}
-
 /// Final clients must meet no fault, so a step that starts them runs the whole epilogue early.
 bool driver::take_written(const prepared_step& each) {
     const auto* const request = std::get_if<prepared_command>(&each);
+    if (request != nullptr && request->draw) return run_drawn(*request);
     if (request != nullptr && schedule_.checks_preconditions &&
         !is_allowed(*request->definition, request->command))
         return true;
@@ -275,6 +265,7 @@ void driver::wait_for(const progress_command& progress, const command& request) 
 }
 
 bool driver::run_command(const prepared_command& command) {
+    if (command.draw) throw std::invalid_argument("only the steps of a schedule can have a draw");
     command_text = command.text;
     const open_command entry{
         &command, venue_.begin(*command.definition, command.command, command.node), step_};

@@ -3,6 +3,7 @@
 #include <any>
 #include <functional>
 #include <list>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -11,6 +12,7 @@
 #include <partita/trials/live_trial.hpp>
 #include <partita/trials/venue.hpp>
 
+#include "model_session.hpp"
 #include "prepared_schedule.hpp"
 
 namespace partita::detail {
@@ -70,6 +72,8 @@ class driver final : private live_trial {
     [[nodiscard]] bool take_written(const prepared_step&);
     [[nodiscard]] bool run_command(const prepared_command&);
     [[nodiscard]] bool is_allowed(const command_definition&, const command&) const;
+    [[nodiscard]] bool run_drawn(const prepared_command&);
+    [[nodiscard]] bool run_model_command(const prepared_command&);
     void wait_for(const progress_command&, const command&);
     [[nodiscard]] bool finish_background(bool all);
     [[nodiscard]] bool apply_response(const open_command&, std::optional<operation>);
@@ -102,6 +106,7 @@ class driver final : private live_trial {
     bool is_within_step_ = false;   // the steps of take() count as the current step of the schedule
     bool has_ended_steps_ = false;  // see steps_ended
     std::vector<open_command> background_;
+    std::unique_ptr<model_session> model_;  // null before its first command
 };
 
 }  // namespace partita::detail

@@ -118,6 +118,20 @@ result<prepared_step> prepare_command(const prepared_schedule& base, const comma
         return fail(error_code::bad_input,
                     (definition->on_node ? "expected a node first: n1 " : "expected no node: ") +
                         definition->usage);
+    if (auto draw = draw_in(*definition, request)) {
+        if (!request.node.empty() && !has_node(base, node_id(request.node)))
+            return unknown_node(base, request.node);
+        command plain = request;
+        plain.arguments.pop_back();
+        return prepared_step{prepared_command{.definition = definition,
+                                              .command = std::move(plain),
+                                              .node = {},
+                                              .text = {},
+                                              .draw = std::move(draw)}};
+    }
+    if (is_model_command(*definition))
+        return fail(error_code::bad_input,
+                    "expected a last word such as draw:7.50, as a search writes it");
     if (request.arguments.size() < definition->arguments_least ||
         request.arguments.size() > definition->arguments_most)
         return fail(error_code::bad_input, "expected " + definition->usage);

@@ -11,6 +11,7 @@
 #include <partita/sim/latency.hpp>
 #include <partita/sim/link_model.hpp>
 #include <partita/trials/application.hpp>
+#include <partita/trials/drawn_arguments.hpp>
 #include <partita/trials/system_kind.hpp>
 
 namespace partita::detail {
@@ -19,7 +20,8 @@ struct prepared_command {
     const command_definition* definition = nullptr;
     partita::command command;
     node_id node;
-    std::string text;  ///< of the command
+    std::string text;                     ///< of the command
+    std::optional<argument_draw> draw{};  ///< which `command` no longer has
 };
 struct prepared_check {
     const partita::property* property = nullptr;

@@ -5,7 +5,7 @@
 
 #include <rapidcheck/Random.h>
 
-#include "argument_source.hpp"
+#include <partita/trials/argument_source.hpp>
 
 namespace partita::detail {
 

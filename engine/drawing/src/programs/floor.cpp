@@ -12,6 +12,7 @@
 #include <partita/faults/kind.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/trials/cluster_offer.hpp>
+#include <partita/trials/drawn_arguments.hpp>
 #include <partita/trials/programs.hpp>
 #include <partita/trials/supervision.hpp>
 
@@ -143,7 +144,7 @@ class floor_shapes final : public shape_table {
         const command_definition& definition = *pick(commands_, random_);
         return {.node = definition.on_node ? pick(nodes_, random_).name() : "",
                 .name = definition.name,
-                .arguments = draw_arguments(definition.arguments, random_),
+                .arguments = draw_arguments(definition, random_),
                 .background = true};
     }
 

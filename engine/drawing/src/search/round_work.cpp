@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <partita/faults/kind.hpp>
+#include <partita/trials/drawn_arguments.hpp>
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/sampling.hpp>
 
@@ -138,9 +139,9 @@ command round_work::draw_command(duration time) {
                     .arguments = {},
                     .background = draft_.clients > 1};
     for (int attempt = 0; attempt < attempts; ++attempt) {
-        request.arguments = draw_arguments(definition.arguments, random_);
+        request.arguments = draw_arguments(definition, random_);
         // A number is a value, and repeating it would hide which command wrote it.
-        if (!odds_.keeps_object || request.arguments.empty() ||
+        if (!odds_.keeps_object || request.arguments.empty() || has_own_generator(definition) ||
             parse_number(request.arguments.front()))
             break;
         if (object_.empty()) object_ = request.arguments.front();

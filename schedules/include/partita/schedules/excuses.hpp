@@ -47,6 +47,8 @@ enum class excuse : std::uint8_t {
     // Of one trial: the operation of a cluster.
     admin_failure,
     leaving_exit,
+    // Of one trial: a model of rc::state.
+    uncertain_model,
     // Of one trial: limits of the simulation.
     gap,
     loop_pause,

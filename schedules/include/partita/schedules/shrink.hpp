@@ -33,6 +33,8 @@ struct shrink_options {
     /// Whether durations shrink only to values with one digit, such as 30ms, and not below 1ms.
     /// That needs far fewer trials. The single step of a duration is then to the next such value.
     bool rounds_durations = false;
+    /// Whether the numbers in this command must stay as they are. Empty: never.
+    std::function<bool(const command&)> keeps_arguments = {};
 };
 
 struct shrink_outcome {

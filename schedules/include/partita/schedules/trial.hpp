@@ -291,6 +291,8 @@ struct trial_report {
     /// By the index of a deviation that has a time_window: the ordinal of the site that it has met.
     std::map<std::uint64_t, std::uint64_t> fixed_ordinals{};
     bool has_drawn = false;  ///< an actor has drawn random numbers, which follow the seed
+    /// By the index of a step whose arguments the trial has drawn: the words that name them.
+    std::map<std::uint64_t, std::vector<std::string>> drawn_arguments{};
 };
 
 /// Whether two trials of one schedule had the same trace and the same output.
@@ -299,7 +301,7 @@ struct trial_report {
 }
 
 /// The schedule of that trial, with `hold MESSAGE until EVENT` in place of `hold MESSAGE past N`,
-/// and with its amendments.
+/// and with its amendments and drawn arguments.
 [[nodiscard]] schedule with_named_events(schedule, const trial_report&);
 
 }  // namespace partita

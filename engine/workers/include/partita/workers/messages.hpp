@@ -84,7 +84,7 @@ PARTITA_MESSAGE(assertion_status, name, location, is_always, must_be_reached, is
 PARTITA_MESSAGE(trial_report, verdict, violation, trace_hash, met, offers, lost, sites, occurred,
                 tally, virtual_time, overlapping, vain, waits, contested, commuting, unobservable,
                 named_holds, amendments, work, assertions, excuses, output_hash, is_timed_out,
-                fixed_ordinals, has_drawn)
+                fixed_ordinals, has_drawn, drawn_arguments)
 PARTITA_MESSAGE(operation, command, invoked, responded, response, invoked_position,
                 responded_position, step, shown)
 PARTITA_MESSAGE(counters, events, virtual_time)

@@ -9,15 +9,22 @@ namespace partita {
 
 namespace detail {
 struct argument_source;
+/// partita/rapidcheck.hpp defines it for rc::Gen.
+template <typename Generator>
+struct argument_adapter;
 }  // namespace detail
 
-/// Generates arguments for random workloads. Create one with the functions below. A
+/// Generates arguments for random workloads. Create one with the functions below, or from an rc::Gen. A
 /// default-constructed generator excludes its command or fault from random schedules.
 class argument_generator {
    public:
     argument_generator() = default;
     explicit argument_generator(std::shared_ptr<const detail::argument_source> source)
         : source_(std::move(source)) {}
+    template <typename Generator, typename = typename Generator::ValueType>
+    // NOLINTNEXTLINE(google-explicit-constructor): an rc::Gen is such a generator
+    argument_generator(const Generator& generator)  // needs <partita/rapidcheck.hpp>
+        : argument_generator(detail::argument_adapter<Generator>::adapt(generator)) {}
     explicit operator bool() const { return source_ != nullptr; }
     /// For internal use. Requires: not default-constructed.
     [[nodiscard]] const detail::argument_source& source() const { return *source_; }
