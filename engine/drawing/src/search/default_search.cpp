@@ -15,6 +15,7 @@
 
 #include "actors/actor_sites.hpp"
 #include "command_overlap.hpp"
+#include "dense_trial.hpp"
 #include "odds.hpp"
 #include "plain_trials.hpp"
 #include "programs/call_sweep.hpp"
@@ -333,53 +334,12 @@ class default_search final : public shape_table {
 
     /// Call within rc::gen::exec.
     [[nodiscard]] trial_draft dense_trial(round_options rounds, part sort) const {
-        trial_draft draft(space_);
-        schedule written{
-            *worlds_.any(sort == part::aged), space_.user_lines.background().steps, {}};
-        if (!space_.times_work()) {
-            random_source random(*gen::seed());
-            if (space_.app.draw_workload && !space_.user_lines.has_workload())
-                space_.app.draw_workload(written, random);
-            draft.work = timed_steps(space_.app, written.steps);
-            const duration span = space_.work_end - space_.work_begin;
-            rounds.begin = rounds.end =
-                space_.work_begin - 1ms +
-                *rc::gen::oneOf(gen::magnitude(1ms, span), gen::between(1ms, span));
-        }
-        draft.world = std::move(written.application);
-        draft.odds = *odds_in(space_, sort == part::stalls);
-        draft.pace = *gen::magnitude(1ms, draft.odds->scale);
-        draft.keeps_evidence = sort != part::stalls && space_.times_work() &&
-                               space_.offer.without_overwrites &&
-                               *gen::one_in(odds::trials_per_lasting_keys);
-        draft.clients = overlap_.draw_clients();
-        if (space_.times_work() && space_.offer.draw_calls) {
-            const std::int64_t most = draft.odds->rounds_max;
-            if (!is_beginning() && rounds.calm_count == 0)
-                rounds.calm_count = *gen::between(0, std::min(odds::rounds_min, most / 4) - 1);
-            rounds.count = std::min(rounds.count, most);
-        }
-        rounds.has_changes = space_.offer.draw_changes && *gen::seldom();
-        // Under a low tolerance, the first of the two leaves little room for the other.
-        const bool is_noise_first = space_.plan.tolerance < space_.nodes.size() && *gen::coin();
-        const bool has_noise = (sort == part::dense || sort == part::aged) && !is_beginning() &&
-                               !space_.is_off("noise");
-        const bool is_heavy = has_noise && !draft.odds->has_ambushes && draft.odds->outages.empty();
-        if (is_heavy && is_noise_first) points_.noise.add_heavy(draft);
-        add_rounds(space_, draft, rounds);
-        if (is_heavy && !is_noise_first) points_.noise.add_heavy(draft);
-        if (has_noise) points_.noise.add_light(draft);
-        // A fault that lasts for the whole trial may hide all others.
-        if (*gen::seldom()) add_lasting_fault(space_, draft);
-        if (!overlap_.allows_faults(draft.clients)) {
-            (void)draft.take_faults();
-            draft.noise.clear();
-        }
-        if (space_.app.prologue && space_.is_free(setup_sync_parameter) &&
-            std::ranges::count(draft.faults(), fault_kind::crash, &drafted_fault::kind) != 0 &&
-            *gen::one_in(odds::trials_per_unsynced_setup))
-            draft.world.parameters.emplace(setup_sync_parameter, "off");
-        return draft;
+        return draw_dense_trial(
+            space_, worlds_, overlap_, rounds,
+            {.is_aged = sort == part::aged,
+             .is_for_races = sort == part::stalls,
+             .is_early = is_beginning(),
+             .has_noise = (sort == part::dense || sort == part::aged) && !is_beginning()});
     }
 
     [[nodiscard]] rc::Gen<trial_draft> dense_trials(part sort) const {
