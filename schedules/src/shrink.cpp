@@ -483,4 +483,30 @@ shrink_outcome shrink(const schedule& failing, runner& trials, const shrink_opti
     return shrinker(failing, trials, options).run();
 }
 
+std::vector<std::function<schedule(const schedule&)>> shrink_steps(const schedule& input,
+                                                                   const shrink_options& options) {
+    std::vector<std::function<schedule(const schedule&)>> steps;
+    for (std::size_t parts = 1; parts < 2 * element_count(input); parts *= 2) {
+        for (const element_kind kind : {element_kind::fault, element_kind::workload}) {
+            const elements all = elements_of(input, kind);
+            const std::size_t count = parts < 2 * all.size() ? std::min(parts, all.size()) : 0;
+            for (std::size_t part = 0; part < count; ++part)
+                steps.emplace_back([removed = part_of(all, part, count)](const schedule& it) {
+                    return without(it, removed);
+                });
+        }
+    }
+    for (const word_position position : free_positions(input, options)) {
+        std::optional<quantity> value = quantity_of(word_at(input, position));
+        const std::uint64_t count = value ? value->count : 0;
+        for (std::uint64_t less = count == 0 ? 0 : count - 1; less != 0; less /= 2) {
+            value->count = count - less;
+            steps.emplace_back([position, word = text_of(*value)](const schedule& it) {
+                return with_word(it, position, word);
+            });
+        }
+    }
+    return steps;
+}
+
 }  // namespace partita

@@ -89,7 +89,7 @@ void expect_success(const command_definition& definition, command& request, std:
     if (const auto draw = draw_in(definition, request)) {
         drawn->command.arguments.pop_back();
         drawn = evaluate(definition, {drawn->command, *draw}, state, is_allowed);
-        if (drawn) request.arguments = drawn->written_arguments();
+        request.arguments = drawn ? drawn->written_arguments() : std::vector{draw->word()};
     }
     if (!drawn || drawn->command.arguments.size() < definition.arguments_least ||
         !is_allowed(*drawn))

@@ -2,7 +2,9 @@
 
 #include <any>
 #include <concepts>
+#include <map>
 #include <memory>
+#include <optional>
 #include <sstream>
 #include <string>
 #include <tuple>
@@ -13,6 +15,7 @@
 #include <rapidcheck.h>
 #include <rapidcheck/state.h>
 
+#include <partita/faults/plan.hpp>
 #include <partita/runtime/message.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/trials/application.hpp>
@@ -161,6 +164,22 @@ template <typename Model, typename Commands>
                           return std::unique_ptr<system>(new system{client});
                       });
 }
+
+struct schedule_options {
+    std::map<std::string, std::string> parameters{};  ///< of the application: `{{"nodes", "3"}}`
+    std::optional<fault_plan> plan{};                 ///< by default that of `explore`
+};
+
+/// The dense trials of the search, with more faults at greater sizes, and with shrinks. Making the
+/// generator runs a few trials in this process, to learn the sites of the application. Throws
+/// std::invalid_argument for invalid parameters.
+[[nodiscard]] rc::Gen<schedule> any_schedule(const application&, const schedule_options& = {});
+
+/// Runs the trial in this process, and fails the current property unless it holds.
+void assert_holds(const application&, const schedule&);
+
+/// RapidCheck prints a counterexample with this, as the text of a schedule file.
+inline void showValue(const schedule& input, std::ostream& out) { out << to_text(input); }
 
 template <typename... Values>
 response model_client::try_call(const std::string& node, const std::string& name,

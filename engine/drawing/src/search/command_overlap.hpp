@@ -11,6 +11,8 @@ namespace partita::detail {
 class command_overlap {
    public:
     explicit command_overlap(const search_space&);
+    /// Draws no overlap that the application has not declared.
+    void keep_to_declared() { declared_ = safe_clients(); }
 
     /// Call within rc::gen::exec.
     [[nodiscard]] std::size_t draw_clients() const;

@@ -57,4 +57,9 @@ struct shrink_outcome {
 /// interrupted, returns the smallest so far, or propagates the exception before the first trial.
 [[nodiscard]] shrink_outcome shrink(const schedule& failing, runner&, const shrink_options& = {});
 
+/// The steps of shrink() that need no trial, for a caller that judges them itself: removals, the
+/// largest first, and then smaller numbers. Each function takes the same schedule.
+[[nodiscard]] std::vector<std::function<schedule(const schedule&)>> shrink_steps(
+    const schedule&, const shrink_options&);
+
 }  // namespace partita
