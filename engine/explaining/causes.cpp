@@ -345,7 +345,6 @@ run_difference difference_of(const timeline& original, const timeline& neighbour
 
 std::vector<std::size_t> chain_of(const timeline& run, const timeline& passing,
                                   std::size_t first_difference) {
-    constexpr std::size_t events_max = 15;
     std::vector<int> weights = weights_of(run, passing, first_difference);
     std::vector<std::size_t> candidates;
     std::set<std::size_t> origins;
@@ -361,7 +360,7 @@ std::vector<std::size_t> chain_of(const timeline& run, const timeline& passing,
     // Among events of equal weight, prefer the earliest after a fault, and otherwise the latest.
     if (first_difference == 0) std::ranges::reverse(candidates);
     std::set<std::size_t> chain;
-    while (chain.size() < events_max && !candidates.empty()) {
+    while (chain.size() < chain_events_max && !candidates.empty()) {
         const timeline_event& best =
             run[*std::ranges::max_element(candidates, {}, [&](auto it) { return weights[it]; })];
         chain.insert(best.number);

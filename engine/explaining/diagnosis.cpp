@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <span>
 
+#include <engine/explaining/decisive_events.hpp>
 #include <engine/explaining/disk_sentences.hpp>
 #include <engine/explaining/disks/recorded_trial.hpp>
 #include <engine/explaining/runtime_views.hpp>
@@ -93,7 +95,7 @@ std::string difference_sentence(const timeline& original, const neighbour_run& n
                ": only without it, " + in_prose(event, quote_bytes_max) + ".";
     }
     const std::string text = " The runs first differ at event " + std::to_string(left) + ": ";
-    if (right == 0 || original[left].fault)
+    if (right == 0 || original[left].fault || quote(original[left]) == quote(neighbour.run[right]))
         return text + in_prose(original[left], quote_bytes_max) + ".";
     return text + quote(original[left]) + "; without it, " + quote(neighbour.run[right]) + ".";
 }
@@ -165,6 +167,21 @@ std::vector<std::size_t> reveal_story(diagnosis& why) {
     return why.story->events;
 }
 
+std::vector<std::size_t> with_decisive_events(diagnosis& why,
+                                              const std::vector<std::size_t>& chain) {
+    std::vector<std::size_t> decisive = necessary_faults(why);
+    // A shorter chain has the whole causal past.
+    if (chain.size() == chain_events_max && why.is_deterministic && !why.subject.recorded &&
+        !why.result.lost && !why.subject.app.has_slow_trials)
+        std::ranges::copy(damaging_deliveries(why), std::back_inserter(decisive));
+    std::set<std::size_t> all(chain.begin(), chain.end());
+    for (const std::size_t number : decisive) {
+        why.run[number].past = true;
+        all.insert(number);
+    }
+    return {all.begin(), all.end()};
+}
+
 std::vector<std::size_t> chain_in(diagnosis& why) {
     const timeline none;
     const timeline* passing = &none;
@@ -177,7 +194,8 @@ std::vector<std::size_t> chain_in(diagnosis& why) {
         first = event;
         passing = &each.run;
     }
-    if (!why.subject.app.read_requests) return chain_of(why.run, *passing, first);
+    if (!why.subject.app.read_requests)
+        return with_decisive_events(why, chain_of(why.run, *passing, first));
     why.story = tell_story(why.run, why.result, *passing, why.disks, why.subject.app.host_names);
     return reveal_story(why);
 }
