@@ -35,8 +35,9 @@ struct run_difference {
                                            std::string_view explanation);
 
 inline constexpr std::size_t chain_events_max = 15;
-/// Returns at most that many events in order: of the causal past, responses and compared notes. Prefers
-/// those from `first_difference` on, and those that the `passing` run lacks, which may be empty.
+/// Returns at most that many events in order: of the causal past, responses and compared notes.
+/// Prefers those from `first_difference` on, and those that the `passing` run lacks, which may be
+/// empty.
 [[nodiscard]] std::vector<std::size_t> chain_of(const timeline&, const timeline& passing,
                                                 std::size_t first_difference);
 

@@ -16,6 +16,7 @@
 #include <partita/text/legible.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/stalls.hpp>
+#include <partita/trials/system_kind.hpp>
 #include <partita/trials/violation_kinds.hpp>
 
 namespace partita::engine {
@@ -172,7 +173,7 @@ std::vector<std::size_t> with_decisive_events(diagnosis& why,
     std::vector<std::size_t> decisive = necessary_faults(why);
     // A shorter chain has the whole causal past.
     if (chain.size() == chain_events_max && why.is_deterministic && !why.subject.recorded &&
-        !why.result.lost && !why.subject.app.has_slow_trials)
+        !why.result.lost && !partita::detail::system_of(why.subject.app).budgets.search_time)
         std::ranges::copy(damaging_deliveries(why), std::back_inserter(decisive));
     std::set<std::size_t> all(chain.begin(), chain.end());
     for (const std::size_t number : decisive) {

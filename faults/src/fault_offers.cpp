@@ -113,8 +113,9 @@ bool fault_offers::may_affect_nodes() const {
     });
 }
 
-/// A fault of a message for a crashed node has no effect without a backlog. A crash has the same effect as at the
-/// previous site of its node, if no time has passed and nothing observable has happened.
+/// A fault of a message for a crashed node has no effect without a backlog. A crash has the same
+/// effect as at the previous site of its node, if no time has passed and nothing observable has
+/// happened.
 bool fault_offers::is_unobservable(action_id id, const site_action& action,
                                    const passing& context) {
     if (environment_.observable == nullptr || action.arguments.time != duration{0}) return false;

@@ -3,7 +3,6 @@
 #include <partita/faults/kind.hpp>
 #include <partita/trials/system_kind.hpp>
 
-#include "prepared_schedule.hpp"
 #include "trial_attachment.hpp"
 #include "trial_judge.hpp"
 
@@ -35,7 +34,7 @@ class actor_fault_rules final : public fault_rules {
         if (kind == fault_kind::choice && app.choices.empty())
             return fail(error_code::unknown_name, "application " + app.name + " declares no choice",
                         "choice");
-        if (kind == fault_kind::backlog && !has_backlogs(app))
+        if (kind == fault_kind::backlog && app.outside_nodes)
             return fail(error_code::unknown_name,
                         "backlog needs an application that can run on real nodes", "backlog");
         if (!row_of(kind).needs_program) return {};

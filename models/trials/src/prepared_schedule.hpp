@@ -57,11 +57,6 @@ struct prepared_schedule {
     std::shared_ptr<const schedule> source;
 };
 
-/// Backlogs are what real nodes have, so they do not apply to a system that cannot run on those.
-[[nodiscard]] inline bool has_backlogs(const application& app) {
-    return !app.outside_nodes && !app.runs_programs;
-}
-
 [[nodiscard]] result<prepared_schedule> prepare(const application&, const schedule&);
 /// Prepares an additional step for the schedule.
 [[nodiscard]] result<prepared_step> prepare(const prepared_schedule&, const step&);

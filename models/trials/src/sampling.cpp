@@ -6,12 +6,13 @@
 #include <rapidcheck/Random.h>
 
 #include <partita/trials/argument_source.hpp>
+#include <partita/trials/system_kind.hpp>
 
 namespace partita::detail {
 
 bool has_preconditions(const application& app) {
     // Those of the commands for programs depend on no response, so no fault can break them.
-    return !app.has_slow_trials && !app.runs_programs &&
+    return !system_of(app).budgets.search_time &&
            std::ranges::count(app.parameters, preconditions_parameter, &parameter::name) == 0 &&
            std::ranges::any_of(app.commands, [](const auto& it) { return bool(it.precondition); });
 }

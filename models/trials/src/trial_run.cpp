@@ -5,6 +5,7 @@
 #include <optional>
 
 #include <partita/faults/cluster_boundary.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/runtime/space_probe.hpp>
 #include <partita/sim/progress.hpp>
 #include <partita/trials/gap_rule.hpp>
@@ -236,7 +237,7 @@ class trial_run final : private venue, private trial_control {
                        nemesis_.admits_local(message);
             };
             options.timer_cancelled = [this](timer_id timer) { nemesis_.waits().cancel(timer); };
-            if (has_backlogs(*schedule_.application))
+            if (schedule_.system.faults->check_kind(*schedule_.application, fault_kind::backlog))
                 options.keeps_backlog = [this](auto... it) {
                     return nemesis_.keeps_backlog(it...);
                 };

@@ -23,8 +23,8 @@ class frame_writer {
     frame_writer(int compression, std::size_t body_bytes_max);
 
     void control(send_queue&, frame_kind, std::span<const std::byte> body);
-    /// Queues a message, preceded by its type name and layout on first use. An oversized message is returned
-    /// unsent, because the peer would close the connection.
+    /// Queues a message, preceded by its type name and layout on first use. An oversized message is
+    /// returned unsent, because the peer would close the connection.
     [[nodiscard]] envelope_ptr message(send_queue&, envelope_ptr);
 
    private:

@@ -14,8 +14,8 @@ template <typename Generator>
 struct argument_adapter;
 }  // namespace detail
 
-/// Generates arguments for random workloads. Create one with the functions below, or from an rc::Gen. A
-/// default-constructed generator excludes its command or fault from random schedules.
+/// Generates arguments for random workloads. Create one with the functions below, or from an
+/// rc::Gen. A default-constructed generator excludes its command or fault from random schedules.
 class argument_generator {
    public:
     argument_generator() = default;

@@ -10,9 +10,9 @@
 
 #include <partita/trials/application.hpp>
 
-/// The arguments that come from a user's rc::Gen. That may depend on the model, which only the trial
-/// knows. So a search writes just a *draw*, as in `n1 close draw:71.40`, and the trial evaluates it.
-/// A counterexample has the values too: `n1 close 17 draw:71.40`.
+/// The arguments that come from a user's rc::Gen. That may depend on the model, which only the
+/// trial knows. So a search writes just a *draw*, as in `n1 close draw:71.40`, and the trial
+/// evaluates it. A counterexample has the values too: `n1 close 17 draw:71.40`.
 namespace partita::detail {
 
 /// Identifies one value of a generator.
