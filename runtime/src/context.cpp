@@ -199,7 +199,7 @@ std::uint64_t fiber_context::next_correlation(std::uint64_t count) {
     return first;
 }
 void fiber_context::expect_no_reply() { static_cast<fiber_cell*>(cell_)->expect_replies(0, 0); }
-void fiber_context::reject(const envelope& message, decoding status) {
+void fiber_context::reject(const envelope& message, detail::decoding status) {
     home_->reject(message, status);
 }
 

@@ -48,7 +48,7 @@ const message_type* find_message_type(std::uint64_t hash) {
     return group.members.size() == 1 ? group.members.front() : &group.representative;
 }
 
-const message_type* find_message_type(std::uint64_t hash, const message_layout& layout) {
+const message_type* find_message_type(std::uint64_t hash, const detail::message_layout& layout) {
     type_register& registry = type_register::shared();
     const std::lock_guard guard(registry.mutex);
     const auto it = registry.groups.find(hash);

@@ -59,8 +59,8 @@ void handler_cell::take(detail::live_node& home, envelope_ptr&& message, event_k
     handling answer = handling::handled;
     guarded(home, *this, [&] { answer = body_->on_envelope(self, *message); });
     if (answer == handling::not_accepted) home.drop(*message, "not accepted by the actor");
-    if (answer == handling::undecodable) home.reject(*message, decoding::damaged);
-    if (answer == handling::other_layout) home.reject(*message, decoding::other_layout);
+    if (answer == handling::undecodable) home.reject(*message, detail::decoding::damaged);
+    if (answer == handling::other_layout) home.reject(*message, detail::decoding::other_layout);
 }
 
 fiber_cell::~fiber_cell() { alive = false; }

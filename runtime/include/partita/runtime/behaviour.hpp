@@ -37,7 +37,7 @@ template <typename Handler, typename Message>
 [[nodiscard]] handling handle(Handler& handler, context& self, const envelope& message) {
     (void)registered_type<Message>::done;
     Message value{};
-    const decoding status = partita::decode_message(*message.type, message.payload, value);
+    const decoding status = detail::decode_message(*message.type, message.payload, value);
     if (status != decoding::done) [[unlikely]]
         return status == decoding::damaged ? handling::undecodable : handling::other_layout;
     handler.on_message(self, std::as_const(value));

@@ -34,7 +34,7 @@ template <typename Result, typename First, typename... Rest>
     (void)detail::registered_type<First>::done;
     if (message.type->hash == message_type_of<First>.hash) {
         First value{};
-        status = partita::decode_message(*message.type, message.payload, value);
+        status = detail::decode_message(*message.type, message.payload, value);
         if (status == decoding::done) result.emplace(std::move(value));
         if (status != decoding::other_layout) return status;
     }
@@ -130,9 +130,9 @@ class fiber_context : public context {
             const envelope_ptr message = wait(filter, deadline);
             if (!message) return std::nullopt;
             std::optional<detail::one_of_t<Types...>> value;
-            const decoding status =
+            const detail::decoding status =
                 detail::decode_as<detail::one_of_t<Types...>, Types...>(*message, value);
-            if (status == decoding::done) return value;
+            if (status == detail::decoding::done) return value;
             reject(*message, status);
         }
     }
@@ -144,7 +144,7 @@ class fiber_context : public context {
     void ask(actor_id, envelope_ptr&&, std::uint64_t correlation, const send_options&);
     void watch_call(actor_id, std::uint64_t correlation);
     void unwatch_call(actor_id, std::uint64_t correlation);
-    void reject(const envelope&, decoding);
+    void reject(const envelope&, detail::decoding);
 };
 
 template <described... Replies, typename Actors, described Request>
@@ -178,12 +178,12 @@ std::vector<call_result<Replies...>> fiber_context::multicall(const Actors& acto
         if (settled[index]) continue;  // duplicate
         std::optional<reply> value;
         std::optional<request_failed> failed;
-        const decoding status = detail::decode_as<reply, Replies...>(*message, value);
-        if (status == decoding::done) {
+        const detail::decoding status = detail::decode_as<reply, Replies...>(*message, value);
+        if (status == detail::decoding::done) {
             results[index].answer = std::move(*value);
             ++replies;
         } else if (detail::decode_as<request_failed, request_failed>(*message, failed) ==
-                   decoding::done) {
+                   detail::decoding::done) {
             results[index].answer = tl::unexpected(failed->why);
         } else {
             reject(*message, status);

@@ -153,7 +153,7 @@ class strategy_of : public membership_strategy {
     template <typename Word>
     [[nodiscard]] bool take(node_id sender, const message_type& type, const payload& content) {
         Word message{};
-        if (decode_message(type, content, message) != decoding::done) return false;
+        if (detail::decode_message(type, content, message) != detail::decoding::done) return false;
         static_cast<Self&>(*this).on(sender, message);
         return true;
     }

@@ -17,7 +17,7 @@ struct message_type {
     /// Prints `commit{id: {coordinator: n1, number: 1}}`, or the size if decoding fails.
     std::string (*print)(std::span<const std::byte>) = nullptr;
     /// Null if it is unknown, as for a message from a node of release 0.5.
-    const message_layout& (*layout)(const message_type& self) = nullptr;
+    const detail::message_layout& (*layout)(const message_type& self) = nullptr;
     [[nodiscard]] friend constexpr bool operator==(const message_type& left,
                                                    const message_type& right) {
         return left.hash == right.hash;
@@ -59,15 +59,17 @@ inline constexpr message_type message_type_of{description_of<T>.name,
                                               name_hash(description_of<T>.name),
                                               &detail::print_message<T>, &detail::layout_of<T>};
 
+namespace detail {
+
 enum class decoding : std::uint8_t { done, damaged, other_layout };
 
 /// Decodes a message that another build may have sent. Trailing fields that it lacks keep their
 /// values, and those that T lacks are ignored. Requires: both types have one name.
 template <described T>
 [[nodiscard]] decoding decode_message(const message_type& sent, const payload& bytes, T& value) {
-    detail::layout_match match;
+    layout_match match;
     if (&sent != &message_type_of<T>) [[unlikely]] {
-        match = detail::match_layouts(sent, message_type_of<T>);
+        match = match_layouts(sent, message_type_of<T>);
         if (!match.is_readable) return decoding::other_layout;
         // An empty struct has a byte that is no field.
         if (match.fields == 0 || (match.has_more && !description_of<T>.has_fields))
@@ -82,11 +84,14 @@ template <described T>
     return reader.left() == 0 || match.has_more ? decoding::done : decoding::damaged;
 }
 
+}  // namespace detail
+
 /// Returns the type with this hash, or null if no actor of the program sends or accepts it. If
 /// several types have the same name, the result represents all of them; see print_payload().
 [[nodiscard]] const message_type* find_message_type(std::uint64_t hash);
 /// The same for a type that also has this layout.
-[[nodiscard]] const message_type* find_message_type(std::uint64_t hash, const message_layout&);
+[[nodiscard]] const message_type* find_message_type(std::uint64_t hash,
+                                                    const detail::message_layout&);
 
 /// Like `type.print`. For a type that represents several, prints each distinct way in which the
 /// bytes decode, joined by ` or `.

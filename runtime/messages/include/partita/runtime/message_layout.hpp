@@ -8,13 +8,11 @@
 
 #include <partita/runtime/wire.hpp>
 
-namespace partita {
+namespace partita::detail {
 
 /// A digest of the name and the type of each field. Nodes exchange these, so the digests must stay
 /// the same in all later releases.
 using message_layout = std::vector<std::uint32_t>;
-
-namespace detail {
 
 /// Collects the layout of one message.
 class field_digester {
@@ -30,7 +28,8 @@ class field_digester {
    private:
     message_layout fields_;
     std::uint64_t digest_ = 0;
-    int depth_ = 0;
+    struct open_part;
+    const open_part* open_ = nullptr;  // the innermost
 };
 
 template <typename T>
@@ -93,5 +92,4 @@ void describe_layout(field_digester& out) {
     }
 }
 
-}  // namespace detail
-}  // namespace partita
+}  // namespace partita::detail

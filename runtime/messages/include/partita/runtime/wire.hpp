@@ -5,7 +5,6 @@
 #include <bit>
 #include <chrono>
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <optional>
 #include <ratio>
@@ -444,12 +443,19 @@ inline constexpr bool is_instance_of = false;
 template <template <typename...> typename Template, typename... Arguments>
 inline constexpr bool is_instance_of<Template<Arguments...>, Template> = true;
 
+/// It is not named, so that other programs need not compile its header.
+template <typename T>
+concept is_deque = !described<T> && requires(T & value) {
+    value.pop_front();
+    value.shrink_to_fit();
+};
+
 }  // namespace detail
 
 // The next ones are selected by constraints, so that a user's own specialisation comes first.
 
 template <typename T>
-requires detail::is_instance_of<T, std::deque>
+requires detail::is_deque<T>
 struct wire<T> {
     static void write(payload& out, const T& value) { detail::write_elements(out, value); }
     static bool read(wire_reader& reader, T& value) {

@@ -46,13 +46,14 @@ class client {
         if (!reply) return tl::unexpected(reply.error());
         Answer answer{};
         const message_type& type = *(*reply)->type;
-        const decoding status = type == message_type_of<Answer>
-                                    ? decode_message(type, (*reply)->payload, answer)
-                                    : decoding::damaged;
-        if (status == decoding::done) return answer;
+        const detail::decoding status =
+            type == message_type_of<Answer>
+                ? detail::decode_message(type, (*reply)->payload, answer)
+                : detail::decoding::damaged;
+        if (status == detail::decoding::done) return answer;
         return tl::unexpected<std::string>(
             "it answered " + std::string(type.name) +
-            (status == decoding::damaged ? "" : " with another layout"));
+            (status == detail::decoding::damaged ? "" : " with another layout"));
     }
 
    private:
