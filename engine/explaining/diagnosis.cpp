@@ -173,7 +173,7 @@ std::vector<std::size_t> with_decisive_events(diagnosis& why,
     std::vector<std::size_t> decisive = necessary_faults(why);
     // A shorter chain has the whole causal past.
     if (chain.size() == chain_events_max && why.is_deterministic && !why.subject.recorded &&
-        !why.result.lost && !partita::detail::system_of(why.subject.app).budgets.search_time)
+        !why.result.lost && !partita::detail::system_of(why.subject.app).budgets.shares_worker)
         std::ranges::copy(damaging_deliveries(why), std::back_inserter(decisive));
     std::set<std::size_t> all(chain.begin(), chain.end());
     for (const std::size_t number : decisive) {

@@ -78,6 +78,8 @@ application with_stored_property_first(application app, const stored_schedule& i
         return failure;
     };
     app.properties.insert(app.properties.begin(), {"stored property", "", check_early});
+    if (alone->properties.front().kind == property::sort::eventual)
+        app.properties.front().kind = property::sort::eventual;
     return app;
 }
 

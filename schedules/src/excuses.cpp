@@ -67,7 +67,7 @@ constexpr std::array all_excuses{
     excuse_row{excuse::admin_failure, "admin-failure", "the command of {} failed", ""},
     excuse_row{excuse::leaving_exit, "leaving-exit", "{} exited while it was leaving", ""},
     excuse_row{excuse::uncertain_model, "uncertain-model",
-               "the model stopped, because unknown outcomes had left its state open", ""},
+               "unknown outcomes kept a command of the model from being checked", ""},
     excuse_row{excuse::gap, "gap", "a failure followed a call that is not simulated", ""},
     excuse_row{excuse::loop_pause, "loop-pause",
                "a failure followed a pause that Partita put into a loop", ""},

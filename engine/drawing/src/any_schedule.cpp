@@ -140,9 +140,13 @@ void assert_holds(const application& app, const schedule& input) {
     const outcome result = run(app, input, {.detail = trace_detail::notes, .record_sites = false});
     if (!result.violation) return;
     const violation& problem = *result.violation;
+    std::string commands;
+    for (const operation& each : result.history)
+        commands += to_text(each.command) + " : " + each.shown + "\n";
     throw rc::detail::CaseResult(rc::detail::CaseResult::Type::Failure,
-                                 std::string(to_text(result.verdict)) + ": " + problem.property +
-                                     ": " + problem.kind + "\nbecause: " + problem.explanation);
+                                 commands + std::string(to_text(result.verdict)) + ": " +
+                                     problem.property + ": " + problem.kind +
+                                     "\nbecause: " + problem.explanation);
 }
 
 }  // namespace partita

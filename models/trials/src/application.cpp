@@ -321,14 +321,14 @@ application_builder& application_builder::eventually(
     std::string_view name, std::string_view description,
     std::function<std::optional<finding>(const evidence&)> check) {
     always(name, description, std::move(check));
-    application_.properties.back().kind = property_kind::eventual;
+    application_.properties.back().kind = property::sort::eventual;
     return *this;
 }
 
 application_builder& application_builder::commands_respond() {
     always("responds", "each command responds once the faults have ended",
            [](const evidence&) { return std::nullopt; });
-    application_.properties.back().kind = property_kind::responses;
+    application_.properties.back().kind = property::sort::responses;
     return *this;
 }
 

@@ -143,7 +143,7 @@ void driver::mark_time(bool begins_wait) {
     wait_start_ = begins_wait ? std::optional(now) : std::nullopt;
 }
 
-const property* driver::find_property(property_kind kind) const {
+const property* driver::find_property(property::sort kind) const {
     for (const property& each : schedule_.application->properties) {
         if (each.kind == kind && (!each.usual || each.usual(schedule_.settings))) return &each;
     }
@@ -153,8 +153,9 @@ const property* driver::find_property(property_kind kind) const {
 bool driver::has_phases() const {
     const application& app = *schedule_.application;
     return app.prologue || app.epilogue ||
-           std::ranges::any_of(app.properties,
-                               [](const property& it) { return it.kind != property_kind::safety; });
+           std::ranges::any_of(app.properties, [](const property& it) {
+               return it.kind != property::sort::safety;
+           });
 }
 
 /// No system can promise progress while nodes are down or messages are lost.
@@ -166,7 +167,7 @@ void driver::end_faults() {
 bool driver::settle_and_check() {
     const std::span<const property> properties = schedule_.application->properties;
     venue_.settle();
-    if (find_property(property_kind::eventual) != nullptr) {
+    if (find_property(property::sort::eventual) != nullptr) {
         // A restart may repair what violates safety. Real nodes report their traces only once.
         if (ended() || (control() != nullptr && !check(properties, false))) return false;
         end_faults();
@@ -178,7 +179,7 @@ bool driver::settle_and_check() {
 
 std::optional<operation> driver::finish(const open_command& open) {
     std::optional<operation> record = venue_.finish(open.handle);
-    if (record || find_property(property_kind::responses) == nullptr || ended()) return record;
+    if (record || find_property(property::sort::responses) == nullptr || ended()) return record;
     end_faults();
     record = venue_.finish(open.handle);
     if (record && control() != nullptr) control()->allow_deviations(true);
@@ -310,7 +311,7 @@ bool driver::apply_response(const open_command& open, std::optional<operation> r
         if (venue_.quiescent()) {
             set_verdict(verdict::violated,
                         {"no deadlock", "deadlock", text + " and nothing is left to happen"});
-        } else if (const property* const duty = find_property(property_kind::responses)) {
+        } else if (const property* const duty = find_property(property::sort::responses)) {
             set_verdict(verdict::violated,
                         {duty->name, "no response",
                          text + " " + to_text(schedule_.application->bounds.command_max) +
@@ -367,7 +368,7 @@ bool driver::check(std::span<const property> properties, bool all) {
     const evidence facts = collect_evidence();
     for (const property& each : properties) {
         if (!all && each.usual && !each.usual(schedule_.settings)) continue;
-        if (!all && each.kind == property_kind::eventual && !has_recovered_) continue;
+        if (!all && each.kind == property::sort::eventual && !has_recovered_) continue;
         count_progress();
         const auto failure = each.check(facts);
         if (!failure) continue;

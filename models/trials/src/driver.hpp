@@ -79,7 +79,7 @@ class driver final : private live_trial {
     [[nodiscard]] bool apply_response(const open_command&, std::optional<operation>);
     [[nodiscard]] bool check(std::span<const property>, bool all);
     [[nodiscard]] bool settle_and_check();
-    [[nodiscard]] const property* find_property(property_kind) const;
+    [[nodiscard]] const property* find_property(property::sort) const;
     [[nodiscard]] std::optional<operation> finish(const open_command&);
     void end_faults();
     void count_occurrences();

@@ -9,17 +9,44 @@
 
 namespace partita::detail {
 
-/// A command in the background may or may not take effect before this one.
+namespace {
+
+bool holds_in(const std::any& state, const command_definition& definition, const command& request) {
+    return !definition.precondition || definition.precondition(state, request);
+}
+
+std::any after_success(std::any state, const command_definition& definition,
+                       const command& request) {
+    if (definition.next_state) definition.next_state(state, request, response::ok());
+    return state;
+}
+
+}  // namespace
+
+/// Each command in the background may take effect before this one, after it, or never.
 bool driver::is_allowed(const command_definition& definition, const command& request) const {
-    if (!definition.precondition) return true;
-    if (!definition.precondition(state_, request)) return false;
+    constexpr std::size_t states_max = 256;
+    if (!holds_in(state_, definition, request)) return false;
     if (background_.empty()) return true;
-    std::any state = state_;
-    return std::ranges::all_of(background_, [&](const open_command& it) {
-        if (const auto& next_state = it.prepared->definition->next_state)
-            next_state(state, it.prepared->command, response::ok());
-        return definition.precondition(state, request);
-    });
+    try {
+        std::vector<std::any> states(definition.precondition ? 1 : 0, state_);
+        for (const open_command& each : background_) {
+            const prepared_command& other = *each.prepared;
+            if (other.definition->precondition && definition.next_state &&
+                !holds_in(after_success(state_, definition, request), *other.definition,
+                          other.command))
+                return false;
+            if (!other.definition->next_state) continue;
+            for (std::size_t index = states.size(); index-- > 0;) {
+                states.push_back(after_success(states[index], *other.definition, other.command));
+                if (states.size() > states_max || !holds_in(states.back(), definition, request))
+                    return false;
+            }
+        }
+    } catch (const std::exception&) {
+        return false;  // the model needs the real responses
+    }
+    return true;
 }
 
 bool driver::run_drawn(const prepared_command& written) try {
@@ -51,10 +78,10 @@ bool driver::run_model_command(const prepared_command& written) {
     const auto drawn = model_->draw({written.command, written.draw.value()});
     if (!drawn) return true;
     output.drawn_arguments[step_] = drawn->written_arguments();
-    const bool was_lost = model_->is_lost();
+    bool is_certain = true;
     is_within_step_ = true;
     try {
-        model_->run(*drawn);
+        is_certain = model_->run(*drawn);
     } catch (const assertion_failed&) {
         if (!output.violation && !output.history.empty()) {
             output.decided = output.history.back().responded_position;
@@ -63,12 +90,16 @@ bool driver::run_model_command(const prepared_command& written) {
         throw;
     }
     is_within_step_ = false;
-    if (was_lost || !model_->is_lost()) return !output.violation;
+    if (!disturbed_ && model_->is_idle_after(schedule_.application->commands_most))
+        set_verdict(
+            verdict::inconclusive,
+            {"bounds", "idle model", "no command of the model succeeds, even without a fault"});
+    if (is_certain) return !output.violation;
     if (schedule_.refused.contains(excuse::uncertain_model)) {
         set_verdict(verdict::inconclusive,
                     {"bounds", "uncertain model",
                      std::string(excuse_row_of(excuse::uncertain_model).sentence)});
-    } else {
+    } else if (output.excuses.empty()) {
         output.excuses.push_back({excuse::uncertain_model});
     }
     return !output.violation;

@@ -13,6 +13,9 @@ namespace partita {
 namespace detail {
 namespace {
 
+/// Ends a repetition of a command that has left the recorded calls.
+struct other_call {};
+
 /// RapidCheck begins with a line for the file and the position, which any edit would change. The
 /// assertion and its values follow.
 assertion_failed assertion_in(const rc::detail::CaseResult& result) {
@@ -57,6 +60,7 @@ application with_rules(application app, own_generator commands, model_rules rule
     random_source random(0);
     for (std::size_t index = 0; index < app.commands_most; ++index)
         app.workload.emplace_back(command{{}, name, draw_arguments(app.commands.back(), random)});
+    app.workload = with_expected_values(app, {{}, app.workload, {}}).steps;
     return app;
 }
 
@@ -78,17 +82,28 @@ std::optional<drawn_command> model_session::draw(const drawn_command& written) c
     if (!written.command.arguments.empty() && (!drawn || drawn->command != written.command))
         throw bad_argument("'" + to_text(written.command) +
                            "': the generator of the model does not give this command here");
+    if (commands_due_ == 0 && written.command.arguments.empty() && written.draw.path.empty() &&
+        written.draw.size > rc::kNominalSize / 2 && !(drawn && is_allowed(*drawn)))
+        throw bad_argument(
+            "the generator of the model gives no valid command for its initial state");
     return drawn;
 }
 
 response model_session::take(const std::string& line) {
     if (!next_call_) return response::fail("no command of the model is running");
-    if (forced_ending_) return response::unknown("the command has ended");
-    const std::size_t index = (*next_call_)++;
-    if (index == calls_.size()) calls_.emplace_back(line, trial_.take(line));
+    if (interruption_) return response::fail("the trial has ended");
+    if (forced_ending_ == ending::unjudged) return response::fail("the command has ended");
+    const std::size_t index = *next_call_;
+    try {
+        if (index == calls_.size()) calls_.emplace_back(line, trial_.take(line));
+    } catch (...) {
+        interruption_ = std::current_exception();
+        throw;
+    }
+    next_call_ = index + 1;
     if (calls_[index].first == line) return calls_[index].second;
     forced_ending_ = ending::unjudged;
-    throw unknown_outcome{};
+    throw other_call{};
 }
 
 model_session::ending model_session::attempt(const std::function<void()>& body) {
@@ -99,6 +114,8 @@ model_session::ending model_session::attempt(const std::function<void()>& body) 
         body();
     } catch (const unknown_outcome&) {
         end = ending::unknown;
+    } catch (const other_call&) {
+        end = ending::unjudged;
     } catch (const no_effect&) {
         end = ending::refused;
     } catch (const rc::detail::CaseResult& result) {
@@ -113,6 +130,7 @@ model_session::ending model_session::attempt(const std::function<void()>& body) 
         next_call_.reset();
         throw;
     }
+    if (interruption_) std::rethrow_exception(interruption_);
     return std::exchange(forced_ending_, std::nullopt).value_or(end);
 }
 
@@ -152,6 +170,7 @@ void model_session::run_in_each_state(const drawn_command& drawn) {
         if (end == ending::failed) continue;
         if (end == ending::unjudged) return states_.clear();
         calls_min = std::min(calls_min, calls);
+        has_passed_ = has_passed_ || end == ending::passed;
         if (end == ending::passed) rules_.apply(drawn.object, state.model);
         if (end == ending::unknown) state.pending.push_back(commands_.size() - 1);
         system_ = std::move(system);
@@ -167,26 +186,32 @@ void model_session::run_in_each_state(const drawn_command& drawn) {
     if (calls_min < calls_.size()) states_.clear();
 }
 
-void model_session::run(const drawn_command& drawn) {
-    if (!rules_.allows(drawn.object, intended_)) return;
+bool model_session::run(const drawn_command& drawn) {
+    if (!rules_.allows(drawn.object, intended_)) return true;
+    ++commands_due_;
     rules_.apply(drawn.object, intended_);
     if (!system_.has_value() && !is_lost()) {
         calls_.clear();
         const ending end = attempt([this] { system_ = rules_.connect(client_); });
         next_call_.reset();
         if (end == ending::failed) throw assertion_failed(failure_.value());
-        if (!system_.has_value()) return;
+        if (!system_.has_value()) return false;
     }
     calls_.clear();
     failure_.reset();
     const std::vector<possible_state> earlier = states_;
     add_late_effects();
-    if (is_lost()) return;
+    if (is_lost()) return false;
     const auto allows = [&](const possible_state& it) {
         return rules_.allows(drawn.object, it.model);
     };
-    if (std::ranges::all_of(states_, allows)) return run_in_each_state(drawn);
+    if (std::ranges::all_of(states_, allows)) {
+        run_in_each_state(drawn);
+        return !is_lost();
+    }
+    const bool is_forbidden = std::ranges::none_of(states_, allows);
     states_ = earlier;
+    return is_forbidden;
 }
 
 }  // namespace detail

@@ -2,6 +2,7 @@
 
 #include <any>
 #include <cstdint>
+#include <exception>
 #include <optional>
 #include <string>
 #include <utility>
@@ -29,10 +30,13 @@ class model_session {
     /// Commands are drawn for the state in which all earlier ones have taken effect, so no fault
     /// changes them. Throws bad_argument if the model no longer has the written one.
     [[nodiscard]] std::optional<drawn_command> draw(const drawn_command& written) const;
-    /// Skips a command whose precondition may not hold. Throws assertion_failed.
-    void run(const drawn_command&);
-    /// Whether the possible states are no longer known, so that no command runs any more.
-    [[nodiscard]] bool is_lost() const { return states_.empty(); }
+    /// Skips a command whose precondition may not hold. Returns false if unknown outcomes have kept
+    /// it from being checked. Throws assertion_failed.
+    [[nodiscard]] bool run(const drawn_command&);
+    /// Whether none has succeeded of at least that many commands.
+    [[nodiscard]] bool is_idle_after(std::size_t count) const {
+        return commands_due_ >= count && !has_passed_;
+    }
 
    private:
     friend class partita::model_client;
@@ -43,6 +47,8 @@ class model_session {
     };
     enum class ending : std::uint8_t { passed, failed, unknown, refused, unjudged };
 
+    /// Whether the possible states are no longer known, so that no command runs any more.
+    [[nodiscard]] bool is_lost() const { return states_.empty(); }
     [[nodiscard]] response take(const std::string& line);
     [[nodiscard]] ending attempt(const std::function<void()>&);
     void add_state(possible_state);
@@ -57,6 +63,9 @@ class model_session {
     std::any intended_;
     std::vector<possible_state> states_;
     std::vector<std::any> commands_;
+    std::size_t commands_due_ = 0;
+    bool has_passed_ = false;
+    std::exception_ptr interruption_;  // of the trial, which the user's code may have caught
     // Of the current command.
     std::vector<std::pair<std::string, response>> calls_;
     std::optional<std::size_t> next_call_;  // nothing between two attempts

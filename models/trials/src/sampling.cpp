@@ -12,7 +12,7 @@ namespace partita::detail {
 
 bool has_preconditions(const application& app) {
     // Those of the commands for programs depend on no response, so no fault can break them.
-    return !system_of(app).budgets.search_time &&
+    return !system_of(app).budgets.shares_worker &&
            std::ranges::count(app.parameters, preconditions_parameter, &parameter::name) == 0 &&
            std::ranges::any_of(app.commands, [](const auto& it) { return bool(it.precondition); });
 }

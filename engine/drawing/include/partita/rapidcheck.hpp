@@ -82,6 +82,27 @@ using command_of =
     typename std::invoke_result_t<const Commands&,
                                   const Model&>::ValueType::element_type::CommandType;
 
+template <typename T>
+struct are_comparable;
+
+/// A container claims to have operator== even if its elements have none.
+template <typename T>
+[[nodiscard]] constexpr bool is_comparable() {
+    if constexpr (is_instance_of<T, std::tuple> || is_instance_of<T, std::pair> ||
+                  is_instance_of<T, std::variant>) {
+        return are_comparable<T>::value;
+    } else if constexpr (requires { requires !std::is_same_v<typename T::value_type, T>; }) {
+        return std::equality_comparable<T> &&
+               is_comparable<std::remove_cv_t<typename T::value_type>>();
+    } else {
+        return std::equality_comparable<T>;
+    }
+}
+
+template <template <typename...> typename Template, typename... Parts>
+struct are_comparable<Template<Parts...>>
+    : std::bool_constant<(is_comparable<std::remove_cv_t<Parts>>() && ...)> {};
+
 /// The functions of a model_rules.
 template <typename Command>
 struct typed_rules {
@@ -102,13 +123,15 @@ struct typed_rules {
     }
     static bool equal([[maybe_unused]] const std::any& one,
                       [[maybe_unused]] const std::any& other) {
-        if constexpr (std::equality_comparable<model>)
+        if constexpr (is_comparable<model>())
             return std::any_cast<const model&>(one) == std::any_cast<const model&>(other);
         return false;
     }
     static std::any copy(const std::any& client) {
-        if constexpr (std::is_copy_constructible_v<system> && !std::is_polymorphic_v<system>)
-            return std::make_shared<system>(*std::any_cast<const std::shared_ptr<system>&>(client));
+        if constexpr (std::is_copy_constructible_v<system>) {
+            const system& original = *std::any_cast<const std::shared_ptr<system>&>(client);
+            if (typeid(original) == typeid(system)) return std::make_shared<system>(original);
+        }
         return client;
     }
     static drawn_value value_of(const pointer& request) {

@@ -55,14 +55,14 @@ struct finding {
     std::optional<program_failure> failure{};  ///< gives the violation its identity
 };
 
-enum class property_kind : std::uint8_t {
-    safety,
-    eventual,   ///< see application_builder::eventually
-    responses,  ///< see application_builder::commands_respond
-};
-
 /// A condition that must hold in every trial.
 struct property {
+    enum class sort : std::uint8_t {
+        safety,
+        eventual,   ///< see application_builder::eventually
+        responses,  ///< see application_builder::commands_respond
+    };
+
     std::string name;
     std::string about;
     std::function<std::optional<finding>(const evidence&)> check;
@@ -72,7 +72,7 @@ struct property {
     /// Names the parts of the check that a user can remove one by one, such as the lines of a file.
     /// A counterexample that has lost one is stale, not fixed. Null: it has none.
     std::function<std::vector<std::string>(const settings&)> parts{};
-    property_kind kind = property_kind::safety;
+    sort kind = sort::safety;
 };
 
 /// A coverage goal: a condition expected in at least one trial of a search.
