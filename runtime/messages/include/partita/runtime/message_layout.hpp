@@ -35,9 +35,16 @@ class field_digester {
 template <typename T>
 void describe_layout(field_digester&);
 
+/// Two alternatives of a variant may differ in nothing else.
+template <typename T>
+inline constexpr std::string_view part_name{};
+template <described T>
+inline constexpr std::string_view part_name<T> = description_of<T>.name;
+
 template <template <typename...> typename Template, typename... Parts>
 void describe_parts(field_digester& out, const Template<Parts...>*) {
-    (out.add_part("", &describe_layout<std::remove_cv_t<Parts>>), ...);
+    (out.add_part(part_name<std::remove_cv_t<Parts>>, &describe_layout<std::remove_cv_t<Parts>>),
+     ...);
 }
 
 template <typename T>
