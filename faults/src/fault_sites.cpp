@@ -319,6 +319,8 @@ disposition fault_sites::at_message(node_id here, direction way, const envelope&
     }
     // A delayed packet blocks its link, so the fault lasts until it arrives.
     if (!sum.dropped) extend_faults(sum.delay);
+    if (!sum.dropped && sum.copies_after > duration{0} && !environment_.has_programs)
+        injector_.add_time(sum.delay + sum.copies_after);
     return sum;
 }
 

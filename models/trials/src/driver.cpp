@@ -174,7 +174,8 @@ bool driver::settle_and_check() {
         venue_.settle();
         has_recovered_ = true;
     }
-    return !ended() && check(properties, false);
+    if (ended() || !check(properties, false)) return false;
+    return !await_late_messages || !await_late_messages() || (!ended() && check(properties, false));
 }
 
 std::optional<operation> driver::finish(const open_command& open) {

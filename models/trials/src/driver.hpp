@@ -48,6 +48,8 @@ class driver final : private live_trial {
     outcome output;
     /// The verdict that an excuse has replaced in `output`, if any.
     std::optional<trial_end> excused;
+    /// Called if all properties hold. Returns true if it has run the nodes on. May be null.
+    std::function<bool()> await_late_messages;
     bool marks_steps = false;          ///< whether to fill trial_course::step_starts
     bool times_steps = false;          ///< needs a simulation
     std::vector<duration> step_times;  ///< see trial_timeline

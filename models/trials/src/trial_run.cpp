@@ -82,6 +82,9 @@ class trial_run final : private venue, private trial_control {
         resources_.is_held_by_fault = [this](node_id id) {
             return nemesis_.programs().is_ended_or_frozen(id);
         };
+        // An epilogue has a recovery of its own.
+        if (!player_ && !schedule.application->epilogue)
+            driver_.await_late_messages = [this] { return await_late_messages(); };
         driver_.marks_steps = config.detail == trace_detail::full;
         asked_sites sites = asked_sites::of(decisions, schedule.actions);
         if (query.contents == wanted::offers) sites.locals = false;  // its plan knows better
@@ -312,6 +315,19 @@ class trial_run final : private venue, private trial_control {
         use_windows();
         driver_.read_schedule_again();
         if (attachment_) attachment_->read_schedule_again();
+    }
+
+    /// With heartbeats, a trial can end before a delayed message has done its damage.
+    bool await_late_messages() {
+        const time_point arrival = nemesis_.end_of_added_time();
+        if (arrival <= world_.now() || world_.is_idle()) return false;
+        nemesis_.stop_offers();
+        // A part of the time suffices, because a failure is then tried again with all of it.
+        constexpr int parts = 8;
+        is_hurried_ = true;
+        world_.run_until([] { return false; },
+                         later(arrival, schedule_.application->bounds.settle_max / parts));
+        return true;
     }
 
     void use_windows() {
