@@ -40,7 +40,7 @@ live_node::live_node(node_id self, const node_options& config, const partita::po
       actor_clock(node_ports.clock),
       overlay(std::move(routing)),
       channels(channels_of(config)),
-      options(config),
+      own_options(std::make_unique<node_options>(config)),
       incarnation(config.incarnation),
       held(*this),
       actors(prefix_of(config)),

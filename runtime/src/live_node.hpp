@@ -155,7 +155,8 @@ class live_node final : public running_node {
     clock_port* actor_clock;                    ///< see node::set_clock
     std::unique_ptr<partita::overlay> overlay;  ///< changes by switch_overlay only
     const channel_table& channels;              ///< kept alive by the options, unless it has none
-    const node_options options;
+    const std::unique_ptr<const node_options> own_options;  // a larger node is slow to allocate
+    const node_options& options = *own_options;
     std::uint64_t incarnation;  ///< initially options.incarnation
 
    private:
