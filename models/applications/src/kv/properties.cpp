@@ -69,7 +69,11 @@ class convergence {
     /// Returns the owners of `key` by the roster of `node`, merged with those of its members.
     [[nodiscard]] std::vector<node_id> owners(node_id node, const std::string& key) {
         roster all = rosters_[node];
-        for (const node_id each : rosters_[node].members()) all.merge(rosters_[each]);
+        // Those may have left too, and then no longer learn of changes.
+        for (roster previous; previous != all;) {
+            previous = all;
+            for (const node_id each : previous.members()) all.merge(rosters_[each]);
+        }
         const std::set<node_id> members = all.members();
         const auto it = rings_.try_emplace(members, members, options_.partitions).first;
         return it->second.owners(key, options_.replicas);
