@@ -51,6 +51,15 @@ TEST(cluster_command, an_undisturbed_trial_holds_on_real_nodes_too) {
     }
 }
 
+TEST(cluster_command, says_when_the_simulation_has_another_verdict) {
+    const test_directory here;
+    // This latency outlasts the timeouts, but real nodes do not have it.
+    const auto real = here.call(words("cluster lampson-2pc --latency 3s --json"));
+    EXPECT_EQ(real.json()["verdict"], "holds") << real;
+    EXPECT_EQ(real.json()["simulated_verdict"], "violated") << real;
+    EXPECT_EQ(real.json()["differs_from_simulation"], true) << real;
+}
+
 TEST(cluster_command, loses_the_same_commit_over_tcp_and_reaches_the_same_verdict) {
     const test_directory here;
     here.write("lost.schedule", commit_lost);

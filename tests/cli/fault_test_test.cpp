@@ -55,6 +55,18 @@ TEST(fault_tests, distinguish_different_failures) {
     EXPECT_NE(wrong.find("kind: ok but not delivered by all"), std::string::npos) << wrong;
 }
 
+TEST(fault_tests, try_a_restart_that_takes_no_time) {
+    const auto body = [](live_trial& trial) {
+        broadcasts(trial);
+        for (const traced_event& each : trial.trace().events()) {
+            if (each.kind == event_kind::restart && each.at == time_point{})
+                throw assertion_failed("quick", "a node has restarted at once");
+        }
+    };
+    const std::string wrong = result_of(fault_tests(body, commit::lampson_2pc()), "restart").wrong;
+    EXPECT_NE(wrong.find("kind: quick"), std::string::npos) << wrong;
+}
+
 TEST(fault_tests, report_the_bound_that_stopped_them) {
     const auto all =
         fault_tests(broadcasts, commit::bernstein_ctp(), {.faults_max = 3, .trials_max = 20});

@@ -59,7 +59,9 @@ std::size_t confirmed_claims(const std::string& bugs) {
     for (const auto& bug : here.call(words("zoo --list --json " + bugs)).json()) {
         if (bug["id"] == "H9") continue;  // needs gigabytes, and has no line to remove
         const auto report = why(here, bug["schedule"], "--format json").json();
-        EXPECT_THAT(report["chain"].size(), testing::AllOf(testing::Ge(1U), testing::Le(15U)));
+        // 15 events, three deliveries with their notes, and the faults.
+        EXPECT_THAT(report["chain"].size(),
+                    testing::AllOf(testing::Ge(1U), testing::Le(21 + report["neighbours"].size())));
         for (const auto& each : report["neighbours"]) {
             std::string rest = bug["schedule"];
             const std::string line = "\n" + each["without"].get<std::string>() + "\n";
@@ -80,6 +82,14 @@ std::size_t confirmed_claims(const std::string& bugs) {
 
 TEST(why, is_confirmed_by_running_without_the_line) {
     EXPECT_EQ(confirmed_claims("T9 K1 R1 KV1 L1"), 20U);
+}
+
+TEST(why, shows_the_message_that_does_the_damage_in_a_long_story) {
+    const test_directory here;
+    const auto run = why(here, here.call(words("zoo --list --json R1")).json()[0]["schedule"]);
+    // This acknowledgement makes the leader commit an entry of an earlier term.
+    EXPECT_THAT(run.out,
+                HasSubstr("n1 receives from n2 appended{term: 3, accepted: true, match: 1"));
 }
 
 TEST(why, DISABLED_is_confirmed_for_all_planted_bugs) { EXPECT_EQ(confirmed_claims(""), 222U); }

@@ -86,8 +86,11 @@ deviation drawn_deviation() {
     const bool of_disk = form.place < site_place::packet &&
                          (form.place >= site_place::disk || (form.at_node() && drawn_coin()));
     const std::string label = form.place == site_place::at_rest ? drawn_node() + " at rest db #1"
-                              : of_disk                         ? drawn_node() + " at write db #2"
-                              : form.at_node()                  ? site_prefix + message
+                              : form.place == site_place::choice
+                                  ? drawn_node() + " at choice slot #1"
+                              : form.place == site_place::backlog ? drawn_node() + " at backlog #1"
+                              : of_disk                           ? drawn_node() + " at write db #2"
+                              : form.at_node()                    ? site_prefix + message
                               : form.place == site_place::local ? drawn_node() + " at timer tick #3"
                                                                 : message;
     const std::string visit =

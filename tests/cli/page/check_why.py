@@ -37,6 +37,8 @@ FAULTS = {
     "partition": (STALE_READ, "path.partition"),
     "heal": (STALE_READ + "fault heal\nn3 read x", "path.partition"),
     "crash": (LOST_COMMIT + "crash n3 at receive n1 -> n3 commit #1 for 2s", "path.down"),
+    "backlog": (LOST_COMMIT + "crash n3 after n1 -> n3 prepare #1 for 2s\ndeliver n3 at backlog #1",
+                "path.late"),
     "pause": (LOST_COMMIT + "pause n3 at receive n1 -> n3 commit #1 for 2s", "path.paused"),
     "clock": (LOST_COMMIT + "fault clock n3 +1s", ".row.is-fault"),
     "custom": (STALE_READ + "fault byzantine n1 diskloss", ".row.is-fault"),

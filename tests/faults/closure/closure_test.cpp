@@ -78,7 +78,8 @@ void check_without_bounds(machine_shape shape, closure_tally& tally) {
 
 /// The pair of kinds for a seed. Consecutive seeds of one family go through all pairs.
 kind_pair pair_for(machine_shape shape) {
-    const std::vector<fault_kind> kinds = kinds_for(shape);
+    std::vector<fault_kind> kinds = kinds_for(shape);
+    std::erase(kinds, fault_kind::backlog);  // it has sites only next to a crash
     std::vector<kind_pair> pairs;
     for (auto one = kinds.begin(); one != kinds.end(); ++one)
         for (auto other = one; other != kinds.end(); ++other) pairs.emplace_back(*one, *other);
@@ -113,7 +114,7 @@ TEST(closure, each_pair_of_lines_is_tried_or_named) {
     for (const std::uint64_t seed : {0U, 4U, 8U}) {
         for (const kind_pair& kinds :
              {kind_pair{crash, writeback}, kind_pair{partition, heal}, kind_pair{delay, delay},
-              kind_pair{local_order, crash}, kind_pair{order, omission}})
+              kind_pair{local_order, crash}, kind_pair{order, omission}, kind_pair{crash, backlog}})
             check_each_pair({seed, true}, kinds, false, tally);
         check_without_bounds({seed, true}, tally);
     }
@@ -137,7 +138,8 @@ TEST(closure, no_gap_excludes_a_whole_kind_of_the_plan) {
     label_list labels;
     labels.lines =
         "n1 -> n2 item #1\nn2 at receive n1 -> n2 item #1\nn2 at write file #1\n"
-        "n2 after n2 at timer tick #1\nn2 at munmap #1\nn2 at loopback GET #1\n";
+        "n2 after n2 at timer tick #1\nn2 at munmap #1\nn2 at loopback GET #1\n"
+        "n2 at choice slot #1\nn2 at backlog #1\n";
     const std::vector nodes{node_id("n1"), node_id("n2")};
     const std::vector<fault_step> custom{{"forget", {"NODE", "key"}}};
     const std::vector<message_rewrite> rewrites;

@@ -221,7 +221,9 @@ TEST_F(program_faults, a_power_loss_is_needed_only_if_kills_hold) {
 
 TEST_F(program_faults, actors_refuse_them_and_may_have_custom_faults_of_these_names) {
     app.runs_programs = false;
-    EXPECT_EQ(usual_fault_kinds(app), usual_fault_kinds());
+    std::vector<fault_kind> usual = usual_fault_kinds();
+    std::erase(usual, fault_kind::backlog);  // with its outside client, it has no real nodes
+    EXPECT_EQ(usual_fault_kinds(app), usual);
     for (const char* line : {"fault kill n1", "fault thaw n1", "kill n1 at command #1"})
         EXPECT_NE(calls_in(line).find("not of application machines"), std::string::npos) << line;
     const application with_custom = define_application("own").custom_fault(

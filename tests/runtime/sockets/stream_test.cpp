@@ -11,6 +11,7 @@
 #include "protocol/frame_reader.hpp"
 #include "protocol/frame_writer.hpp"
 #include "protocol/send_queue.hpp"
+#include "protocol/type_table.hpp"
 
 // How a connection writes and reads messages, tested without a socket.
 
@@ -147,7 +148,8 @@ RC_GTEST_PROP(net_stream, carries_messages_in_any_pieces, ()) {
         if (frame.kind == frame_kind::type_name) {
             const auto name = decode_type_name(frame.body);
             RC_ASSERT(name.has_value());
-            RC_ASSERT(*name == "letter");
+            RC_ASSERT(*name ==
+                      (names == 0 ? "letter" : layout_announcement(message_type_of<letter>)));
             ++names;
             return;
         }
@@ -166,7 +168,7 @@ RC_GTEST_PROP(net_stream, carries_messages_in_any_pieces, ()) {
         ++received;
     });
     RC_ASSERT(received == sent.size());
-    RC_ASSERT(names == 1U);
+    RC_ASSERT(names == 2U);
     RC_ASSERT(pool.in_use() == 0U);
 }
 

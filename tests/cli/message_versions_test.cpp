@@ -1,0 +1,101 @@
+// One message as several builds would define it, in simulation and on sockets.
+
+#include <gtest/gtest.h>
+
+#include <deque>
+
+#include <partita/partita.hpp>
+#include <partita/schedules/codec.hpp>
+
+#include <cli/real_cluster/cluster_venue.hpp>
+
+namespace partita::test::message_versions_test {
+
+using namespace std::chrono_literals;
+
+namespace older {
+struct payment {
+    int account = 7;
+};
+PARTITA_MESSAGE(payment, account)
+}  // namespace older
+namespace present {
+struct payment {
+    int account = 0;
+    int cents = 1;
+};
+PARTITA_MESSAGE(payment, account, cents)
+}  // namespace present
+namespace newer {
+struct payment {
+    int account = 7;
+    int cents = 500;
+    std::string reason = "tea";
+};
+PARTITA_MESSAGE(payment, account, cents, reason)
+}  // namespace newer
+namespace swapped {
+struct payment {
+    int cents = 500;
+    int account = 7;
+};
+PARTITA_MESSAGE(payment, cents, account)
+}  // namespace swapped
+
+struct till {
+    using accepts = messages<present::payment>;
+    static void on_message(context& self, const present::payment& it) {
+        self.reply(self.caller(), it);
+    }
+};
+
+template <typename Payment>
+response run_pay(fiber_context& self, const command&) {
+    const auto reply =
+        self.call<present::payment>(actor_id::named(node_id("n1"), "till"), Payment{}, 10s);
+    return reply ? response::ok(to_text(*reply)) : response::unknown("timeout");
+}
+
+TEST(message_versions, may_differ_in_trailing_fields_and_in_nothing_else) {
+    const application app =
+        define_application("till")
+            .on_start([](node& here, const settings&) { here.spawn<till>("till"); })
+            .command({.usage = "older", .run = run_pay<older::payment>})
+            .command({.usage = "newer", .run = run_pay<newer::payment>})
+            .command({.usage = "swapped", .run = run_pay<swapped::payment>})
+            .workload({"n2 older", "n2 newer", "n2 swapped"});
+    const schedule input = undisturbed(app);
+    cli::cluster_venue cluster(app, input, 30s);
+    cluster.start();
+    for (const outcome& each : {drive(app, input, cluster), run(app, input)}) {
+        EXPECT_EQ(each.history.at(0).response.value, "payment{account: 7, cents: 1}");
+        EXPECT_EQ(each.history.at(1).response.value, "payment{account: 7, cents: 500}");
+        EXPECT_EQ(each.violation.value().kind, "another layout");
+    }
+}
+
+struct tree {
+    std::variant<std::monostate, int, older::payment> value;
+    std::deque<std::tuple<bool, std::string>> marks;
+    std::vector<tree> children;
+};
+PARTITA_MESSAGE(tree, value, marks, children)
+
+TEST(message_versions, have_variants_tuples_and_deques) {
+    payload bytes;
+    encode(bytes, tree{older::payment{}, {{true, "a"}}, {tree{}}});
+    tree copy;
+    ASSERT_TRUE(decode(bytes, copy));
+    EXPECT_EQ(to_text(copy),
+              "tree{value: payment{account: 7}, marks: [(true, \"a\")], children: [{value: none, "
+              "marks: [], children: []}]}");
+    bytes.bytes()[0] = std::byte{3};
+    EXPECT_FALSE(decode(bytes, copy));
+}
+
+TEST(message_versions, keep_the_digests_that_nodes_exchange) {
+    const message_type& type = message_type_of<tree>;
+    EXPECT_EQ(type.layout(type), (detail::message_layout{722'558'436, 905'940'603, 1'879'461'198}));
+}
+
+}  // namespace partita::test::message_versions_test
