@@ -21,6 +21,9 @@ run_page() {
 for page in "${pages[@]}"; do
     run_page "$page"
 done
+while read -r page; do
+    "$python" -B "$source/tests/docs/run_guide.py" "$source/$page" "$work/$page" "${variables[@]}"
+done <"$source/tests/docs/installed_pages.txt"
 # The pictures of explaining-actors.md are what its commands write. To update one, copy it.
 for picture in "$work"/explaining-actors/*.svg; do
     cmp "$picture" "$source/docs/plots/$(basename "$picture")"
