@@ -71,6 +71,9 @@ def files_at_risk(tree: Tree, former: dict[str, str]) -> set[str]:
         for added in set(INCLUDE.findall(text)) - set(INCLUDE.findall(former[header])):
             text += tree.texts.get(tree.resolve(header, added), "")
         lost_names = names_in(former[header]) - names_in(text)
+        # Nor is a word that it has only used, such as a keyword or a function of another header.
+        for included in tree.closure(header):
+            lost_names -= names_in(tree.texts.get(included, ""))
         lost_names |= types_in(former[header]) - types_in(text)
         for name in (it for it in tree.texts if header in tree.closure(it)):
             has_lost_header = name.endswith(".cpp") and not dropped <= tree.closure(name)
