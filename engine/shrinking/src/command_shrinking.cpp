@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include <partita/text/list.hpp>
+#include <engine/editing/schedule_parts.hpp>
 #include <partita/trials/drawn_arguments.hpp>
 #include <partita/trials/reducer.hpp>
 #include <partita/trials/sampling.hpp>

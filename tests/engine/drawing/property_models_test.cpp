@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include <partita/faults/kind.hpp>
 #include <partita/rapidcheck.hpp>
 #include <partita/schedules/excuses.hpp>
 
