@@ -158,7 +158,7 @@ template <typename State, typename Function>
 /// `commands` are as for rc::state::check. Each trial calls `connect` with a model_client, and it
 /// returns a std::unique_ptr or std::shared_ptr to the `Sut` of the commands.
 template <typename Model, typename Commands, typename Connect>
-[[nodiscard]] application with_model(application app, Model initial, Commands commands,
+[[nodiscard]] application with_model(const application& app, Model initial, Commands commands,
                                      Connect connect) {
     using rules = detail::typed_rules<detail::command_of<Model, Commands>>;
     const auto own = [commands](const std::any& state) {
@@ -168,7 +168,7 @@ template <typename Model, typename Commands, typename Connect>
     const auto shared = [connect](model_client& client) {
         return std::any(std::shared_ptr<typename rules::system>(connect(client)));
     };
-    return detail::with_rules(std::move(app), own,
+    return detail::with_rules(app, own,
                               {.initial = typename rules::model(std::move(initial)),
                                .connect = shared,
                                .allows = rules::allows,
@@ -180,13 +180,12 @@ template <typename Model, typename Commands, typename Connect>
 
 /// The same for a `Sut` that is a model_client, or can be made from one.
 template <typename Model, typename Commands>
-[[nodiscard]] application with_model(application app, Model initial, Commands commands) {
+[[nodiscard]] application with_model(const application& app, Model initial, Commands commands) {
     using system = typename detail::command_of<Model, Commands>::Sut;
-    return with_model(std::move(app), std::move(initial), std::move(commands),
-                      [](model_client& client) {
-                          // NOLINTNEXTLINE(modernize-make-unique): it may be an aggregate
-                          return std::unique_ptr<system>(new system{client});
-                      });
+    return with_model(app, std::move(initial), std::move(commands), [](model_client& client) {
+        // NOLINTNEXTLINE(modernize-make-unique): it may be an aggregate
+        return std::unique_ptr<system>(new system{client});
+    });
 }
 
 struct schedule_options {
@@ -203,6 +202,7 @@ struct schedule_options {
 void assert_holds(const application&, const schedule&);
 
 /// RapidCheck prints a counterexample with this, as the text of a schedule file.
+// NOLINTNEXTLINE(readability-identifier-naming): RapidCheck looks for this name
 inline void showValue(const schedule& input, std::ostream& out) { out << to_text(input); }
 
 template <typename... Values>
