@@ -75,6 +75,8 @@ partita_add_short_form(engine/drawing searches SharedPrefixes
 partita_add_short_form(engine/drawing searches SeveralBugs failures_are_grouped_by_cause)
 partita_add_short_form(engine/drawing threads Searches a_race_in_python_is_found)
 partita_add_short_form(engine/drawing depth KilledShards finished_units_are_not_lost)
+partita_add_short_form(entrances/crash_test crash_test Stores lmdb_holds)
+partita_add_short_form(entrances/suites suites Pytest faults_begin_after_the_fixtures)
 partita_add_short_form(faults faults Searches a_crash_between_two_writes_needs_no_power_loss)
 
 add_subdirectory(runtime/mistakes)
