@@ -231,9 +231,16 @@ rc::Gen<std::optional<trial_draft>> fault_points::trial_at(std::size_t id) const
             draft.noise.clear();
         }
         if (!is_alone) draft.cut_after(place.time);
-        if (!aim.form->suits(place) ||
-            !add_fault_at(space_, draft, *aim.form, place, *origin.trial, id))
+        if (!aim.form->suits(place)) return std::nullopt;
+        // A node of actors may never return. The servers of programs always do, for the checks.
+        if (place.kind == moment_kind::event && aim.form->kind == fault_kind::crash &&
+            inventory.is_tried(id) && *gen::seldom()) {
+            const drafted_fault loss{*space_.fault_at(*aim.form, place, 0s), fault_kind::crash,
+                                     place.node};
+            if (!draft.add(loss)) return std::nullopt;
+        } else if (!add_fault_at(space_, draft, *aim.form, place, *origin.trial, id)) {
             return std::nullopt;
+        }
         if (is_alone) return draft;
         // A restart or further work may show the damage, or repair it.
         draft.needs_restart = space_.app.find_command(examine_command) != nullptr && *gen::coin();
