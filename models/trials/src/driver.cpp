@@ -152,7 +152,7 @@ const property* driver::find_property(property::sort kind) const {
 
 bool driver::has_phases() const {
     const application& app = *schedule_.application;
-    return app.prologue || app.epilogue ||
+    return app.prologue || app.epilogue || std::ranges::any_of(app.commands, is_model_command) ||
            std::ranges::any_of(app.properties, [](const property& it) {
                return it.kind != property::sort::safety;
            });
@@ -217,7 +217,7 @@ void driver::run() {
 }
 
 response driver::take(std::string_view line) {
-    unwind_unless(!ended() && finish_background(false));
+    unwind_unless(!ended() && finish_background(false) && bound_retries());
     const prepared_step& next =
         scripted_steps_.emplace_back(parse_step(schedule_, std::string(line)));
     unwind_unless(execute(next));

@@ -76,6 +76,7 @@ class driver final : private live_trial {
     [[nodiscard]] bool is_allowed(const command_definition&, const command&) const;
     [[nodiscard]] bool run_drawn(const prepared_command&);
     [[nodiscard]] bool run_model_command(const prepared_command&);
+    [[nodiscard]] bool bound_retries();
     void wait_for(const progress_command&, const command&);
     [[nodiscard]] bool finish_background(bool all);
     [[nodiscard]] bool apply_response(const open_command&, std::optional<operation>);
@@ -107,6 +108,9 @@ class driver final : private live_trial {
     bool has_run_epilogue_ = false;
     bool is_within_step_ = false;   // the steps of take() count as the current step of the schedule
     bool has_ended_steps_ = false;  // see steps_ended
+    // Of the current command of a model.
+    std::size_t first_call_ = 0;  // in the history
+    bool has_ended_faults_ = false;
     std::vector<open_command> background_;
     std::unique_ptr<model_session> model_;  // null before its first command
 };

@@ -71,6 +71,32 @@ bool driver::run_drawn(const prepared_command& written) try {
     return false;
 }
 
+/// A client that retries until it succeeds would keep the step that ends a fault from running.
+bool driver::bound_retries() {
+    constexpr std::size_t calls_min = 16;     // fewer may only have waited for long
+    constexpr std::size_t calls_max = 2'000;  // a call may take no time
+    const std::size_t calls = output.history.size() - first_call_;
+    if (!model_ || !is_within_step_ || calls < calls_min) return true;
+    const operation& last = output.history.back();
+    const duration time = last.responded - output.history[first_call_].invoked;
+    if (last.response.kind == response_kind::ok ||
+        (calls < calls_max && time <= schedule_.application->bounds.command_max))
+        return true;
+    if (!std::exchange(has_ended_faults_, true)) {
+        first_call_ = output.history.size();
+        end_faults();
+        return true;
+    }
+    const std::string text = "a command of the model still retries '" + to_text(last.command) +
+                             "' long after all faults have ended";
+    if (const property* const duty = find_property(property::sort::responses)) {
+        set_verdict(verdict::violated, {duty->name, "no response", text});
+    } else {
+        set_verdict(verdict::inconclusive, {"bounds", "command bound", text});
+    }
+    return false;
+}
+
 bool driver::run_model_command(const prepared_command& written) {
     live_trial& trial = *this;
     if (!model_)
@@ -79,6 +105,8 @@ bool driver::run_model_command(const prepared_command& written) {
     if (!drawn) return true;
     output.drawn_arguments[step_] = drawn->written_arguments();
     bool is_certain = true;
+    first_call_ = output.history.size();
+    has_ended_faults_ = false;
     is_within_step_ = true;
     try {
         is_certain = model_->run(*drawn);
@@ -90,6 +118,7 @@ bool driver::run_model_command(const prepared_command& written) {
         throw;
     }
     is_within_step_ = false;
+    if (has_ended_faults_ && control() != nullptr) control()->allow_deviations(true);
     if (!disturbed_ && model_->is_idle_after(schedule_.application->commands_most))
         set_verdict(
             verdict::inconclusive,

@@ -134,7 +134,9 @@ application counter(bool syncs) {
         define_application("counter")
             .nodes({.least = 2, .most = 2, .usual = 2})
             .on_start([syncs](node& here, const settings&) { here.spawn<tally>("tally", syncs); })
-            .command({.usage = "add AMOUNT", .run = run_add});
+            .command({.usage = "add AMOUNT", .run = run_add})
+            .command({.usage = "refuse AMOUNT",
+                      .run = [](fiber_context&, const command&) { return response::fail("no"); }});
     return with_model(app, 0, rc::state::gen::execOneOfWithArgs<Commands...>());
 }
 
@@ -166,6 +168,22 @@ TEST(state_models, name_an_excuse_if_a_call_depends_on_an_uncertain_state) {
         "\nmodel add3 draw:0.0\nmodel twice draw:0.0\nomit n2 -> n1 increase #1";
     EXPECT_EQ(run_lines(app, lines).excuses.at(0).id, excuse::uncertain_model);
     EXPECT_EQ(run_lines(app, "no-excuse=uncertain-model" + lines).verdict, verdict::inconclusive);
+}
+
+template <bool IsWedged>
+struct insist : rc::state::Command<int, model_client> {
+    void run(const int&, model_client& nodes) const override {
+        while (nodes.try_call("n2", IsWedged ? "refuse" : "add", 0).kind != response_kind::ok)
+            nodes.wait(1s);
+    }
+    void show(std::ostream& out) const override { out << "insist"; }
+};
+
+TEST(state_models, end_the_faults_for_a_client_that_retries_and_then_give_up) {
+    const std::string lines = "\nfault crash n1\nmodel insist draw:0.0\nfault restart n1";
+    EXPECT_EQ(run_lines(counter<insist<false>>(true), lines).verdict, verdict::holds);
+    EXPECT_EQ(run_lines(counter<insist<true>>(true), lines).violation.value().kind,
+              "command bound");
 }
 
 TEST(any_schedule, repeats_with_its_seed_and_shrinks_a_failure) {
