@@ -44,8 +44,11 @@ std::map<std::string, std::string> joined_inputs(const std::vector<named_results
     for (const named_results& each : shards) {
         for (const auto& [path, digest] : each.results.inputs) {
             const named_results* const first = readers.emplace(path, &each).first->second;
-            if (digests.emplace(path, digest).first->second != digest)
+            std::string& earlier = digests.emplace(path, digest).first->second;
+            // That file lists all libraries of a computer. Those in use have their own digests.
+            if (earlier != digest && path != "/etc/ld.so.cache")
                 refuse(each, "tested a different " + escaped(path) + " than " + first->name);
+            earlier = std::min(earlier, digest);
         }
     }
     return digests;

@@ -198,7 +198,9 @@ std::string system_identity(const application& app, const schedule& input,
     (void)run_warm(app, input, isolation);
     // The directories differ between copies of a project.
     std::multiset<std::string> digests;
-    for (const auto& [path, digest] : recorder.take_new())
+    input_files files = recorder.take_new();
+    files.erase("/etc/ld.so.cache");  // it also lists the libraries that no program uses
+    for (const auto& [path, digest] : files)
         digests.insert(std::filesystem::path(path).filename().string() + " " + digest);
     for (const auto& [machine, digest] : images_of(app, input))
         digests.insert(machine + " " + digest);
