@@ -102,6 +102,11 @@ struct text_position {
     }
 };
 
+/// An editor may have added them. Those of a value are escaped.
+std::string_view without_trailing_blanks(std::string_view line) {
+    return line.substr(0, line.find_last_not_of(" \t\r") + 1);
+}
+
 /// Reads the value of a header line, which starts at the offset `begin`.
 void read_field(const stored_field& field, std::string_view line, std::size_t begin,
                 const text_position& position, counterexample& finding) {
@@ -125,7 +130,7 @@ text_position read_header(std::string_view text, std::string_view source, counte
     for (; text.starts_with('#'); ++position.line) {
         std::string_view line = text.substr(0, text.find('\n'));
         text.remove_prefix(std::min(line.size() + 1, text.size()));
-        if (line.ends_with('\r')) line.remove_suffix(1);
+        line = without_trailing_blanks(line);
         const std::size_t colon = line.find(':');
         if (!line.starts_with("# ") || colon == std::string_view::npos)
             position.refuse(1,
@@ -174,7 +179,7 @@ void read_input_lines(std::string_view text, counterexample& finding) {
     while (!text.empty()) {
         std::string_view line = text.substr(0, text.find('\n'));
         text.remove_prefix(std::min(line.size() + 1, text.size()));
-        if (line.ends_with('\r')) line.remove_suffix(1);
+        line = without_trailing_blanks(line);
         const std::size_t colon = line.find(':');
         if (!line.starts_with(input_prefix) || colon == std::string_view::npos) continue;
         const auto value = unescaped(line.substr(std::min(colon + 2, line.size())));
