@@ -20,8 +20,8 @@ namespace {
 constexpr std::string_view mark_start = "{secret:";
 constexpr std::size_t mark_bytes_max = 256;
 
-/// A value that is shorter than this counts only as a whole word. A part of a value needs this many
-/// bytes, or else the second number if it could be an ordinary word.
+/// A value that is shorter than this may count only as a whole word. A part of a value needs this
+/// many bytes, or else the second number if it could be an ordinary word.
 constexpr std::size_t part_bytes_min = 8;
 constexpr std::size_t plain_part_bytes_min = 12;
 
@@ -106,6 +106,14 @@ std::string xml_escaped(std::string_view value) {
     return text;
 }
 
+std::string in_capitals(std::string_view value) {
+    std::string text(value);
+    for (char& each : text) {
+        if (is_small_letter(each)) each = static_cast<char>(each - 'a' + 'A');
+    }
+    return text;
+}
+
 struct secret_form {
     std::string_view suffix;
     std::string (*of)(std::string_view value);
@@ -115,7 +123,7 @@ constexpr std::array secret_forms{
     secret_form{"~password", password_in}, secret_form{"~url", url_encoded},
     secret_form{"~json", json_escaped}, secret_form{"~xml", xml_escaped},
     // As in the identity of a failure.
-    secret_form{"~words", stable_words},
+    secret_form{"~words", stable_words}, secret_form{"~capitals", in_capitals},
     secret_form{"~base64", [](std::string_view it) { return base64_within(it, 0); }},
     secret_form{"~base64-1", [](std::string_view it) { return base64_within(it, 1); }},
     secret_form{"~base64-2", [](std::string_view it) { return base64_within(it, 2); }}};
@@ -297,7 +305,11 @@ bool secret_masks::add_piece(piece added, const word_test& is_ordinary) {
     if (text.size() < value_bytes_min || is_quantity || (text.starts_with('/') && is_plain(text)) ||
         is_ordinary(text))
         return false;
-    added.is_word = is_short || is_number;
+    // A short password often follows an option without a blank. Digests have all short runs of
+    // hexadecimal digits, and other texts have those of small letters.
+    const bool is_common =
+        is_plain(text) || text.find_first_not_of("0123456789abcdef") == text.npos;
+    added.is_word = is_number || (is_short && (is_common || !added.is_whole));
     index(std::move(added));
     return true;
 }
@@ -370,7 +382,7 @@ secret_masks::match secret_masks::match_at(std::string_view text, std::size_t pl
         const bool is_all = common.size() == source.text.size();
         const bool is_word =
             (place == 0 || !is_letter_or_digit(text[place - 1]) ||
-             (place > 1 && text[place - 2] == '\\')) &&
+             (place > 1 && (text[place - 2] == '\\' || text[place - 2] == '-'))) &&
             (common.size() == rest.size() || !is_letter_or_digit(rest[common.size()]));
         const bool is_part =
             !source.is_word && !common.starts_with(' ') &&
