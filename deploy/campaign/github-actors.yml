@@ -2,7 +2,7 @@
 # what the counterexamples in `regressions` do not know.
 #
 # This is for C++ actors, whose own program runs the campaign. For other programs, copy github.yml.
-# Set the repository variable PARTITA_GIT_URL to the address of Partita's repository.
+# Set PARTITA_GIT_URL below to the address of Partita's repository.
 name: campaign
 on:
   schedule:
@@ -10,7 +10,7 @@ on:
   workflow_dispatch:
 
 env:
-  PARTITA_GIT_URL: ${{ vars.PARTITA_GIT_URL }}
+  PARTITA_GIT_URL: ""
 
 jobs:
   build:
@@ -20,7 +20,7 @@ jobs:
       - name: Install what Partita needs
         run: |
           apt-get update && apt-get install -y git
-          git clone "${PARTITA_GIT_URL:?set this repository variable}" /opt/partita
+          git clone "${PARTITA_GIT_URL:?write it into this workflow}" /opt/partita
           sed -n 's/^build //p' /opt/partita/tools/packages.txt | xargs apt-get install -y
       - uses: actions/checkout@v4
       - run: cmake -B build -G Ninja -DCMAKE_BUILD_TYPE=Release -DPARTITA_GIT_URL=/opt/partita
@@ -41,7 +41,7 @@ jobs:
       - name: Install what Partita needs
         run: |
           apt-get update && apt-get install -y git
-          git clone "${PARTITA_GIT_URL:?set this repository variable}" /opt/partita
+          git clone "${PARTITA_GIT_URL:?write it into this workflow}" /opt/partita
           sed -n 's/^build //p' /opt/partita/tools/packages.txt | xargs apt-get install -y
       - uses: actions/checkout@v4
       - uses: actions/download-artifact@v4
@@ -58,7 +58,7 @@ jobs:
       - name: Install what Partita needs
         run: |
           apt-get update && apt-get install -y git
-          git clone "${PARTITA_GIT_URL:?set this repository variable}" /opt/partita
+          git clone "${PARTITA_GIT_URL:?write it into this workflow}" /opt/partita
           sed -n 's/^build //p' /opt/partita/tools/packages.txt | xargs apt-get install -y
       - uses: actions/checkout@v4
       - uses: actions/download-artifact@v4

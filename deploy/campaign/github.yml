@@ -1,7 +1,7 @@
 # .github/workflows/campaign.yml: a campaign every night, on eight machines. Fails when it finds
 # what the counterexamples in `regressions` do not know.
 #
-# Set the repository variable PARTITA_URL to the address of Partita's download. For C++ actors, copy
+# Set PARTITA_URL below to the address of Partita's download. For C++ actors, copy
 # github-actors.yml instead.
 name: campaign
 on:
@@ -14,9 +14,9 @@ jobs:
   download:
     runs-on: ubuntu-latest
     env:
-      PARTITA_URL: ${{ vars.PARTITA_URL }}
+      PARTITA_URL: ""
     steps:
-      - run: curl -fsSL --retry 3 -o partita.tar.gz "${PARTITA_URL:?set this repository variable}"
+      - run: curl -fsSL --retry 3 -o partita.tar.gz "${PARTITA_URL:?write it into this workflow}"
       - uses: actions/upload-artifact@v4
         with: { name: partita, path: partita.tar.gz }
 

@@ -1,5 +1,5 @@
 # Searches a Compose project on GitHub Actions. Copy this file to .github/workflows, and `search` to
-# .github. Set the repository variable PARTITA_URL to the address of Partita's download. Without it,
+# .github. Set PARTITA_URL below to the address of Partita's download. Without it,
 # the search runs in the image that PARTITA_IMAGE names; deploy/image builds that image.
 name: partita
 on: [push, pull_request]
@@ -8,14 +8,14 @@ jobs:
   search:
     runs-on: ubuntu-latest  # x86-64
     env:
-      PARTITA_URL: ${{ vars.PARTITA_URL }}
-      PARTITA_IMAGE: ${{ vars.PARTITA_IMAGE }}
+      PARTITA_URL: ""
+      PARTITA_IMAGE: ""
     steps:
       - name: Install Partita
         if: env.PARTITA_URL != '' || env.PARTITA_IMAGE == ''
         run: |
           mkdir "$RUNNER_TEMP/partita" && cd "$RUNNER_TEMP/partita"
-          curl -fsSL --retry 3 -o download.tar.gz "${PARTITA_URL:?set this repository variable}"
+          curl -fsSL --retry 3 -o download.tar.gz "${PARTITA_URL:?write it into this workflow}"
           tar -xzf download.tar.gz --strip-components=1
           echo "PARTITA=$PWD/bin/partita" >> "$GITHUB_ENV"
       - uses: actions/checkout@v4

@@ -239,7 +239,7 @@ class Workflows(DownloadCase):
 
     def test_a_missing_variable_is_named(self):
         output, _ = self.install(self.new_workflow("workload"), code=2)
-        self.assertIn("PARTITA_URL: set this repository variable", output)
+        self.assertIn("PARTITA_URL: write it into this workflow", output)
 
     def test_the_workflow_for_compose_installs_the_download(self):
         _, line = self.install(self.top / "share/doc/partita/deploy/ci/github.yml",

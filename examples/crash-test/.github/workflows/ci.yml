@@ -1,4 +1,4 @@
-# Set the repository variable PARTITA_URL to the address of Partita's download. Without it, each run
+# Set PARTITA_URL below to the address of Partita's download. Without it, each run
 # compiles Partita from the repository at PARTITA_GIT_URL.
 name: ci
 on: [push, pull_request]
@@ -8,8 +8,8 @@ jobs:
     runs-on: ubuntu-latest
     container: debian:13
     env:
-      PARTITA_URL: ${{ vars.PARTITA_URL }}
-      PARTITA_GIT_URL: ${{ vars.PARTITA_GIT_URL }}
+      PARTITA_URL: ""
+      PARTITA_GIT_URL: ""
     steps:
       - name: Install Partita
         run: |
@@ -19,7 +19,7 @@ jobs:
             git clone "$PARTITA_GIT_URL" source
             PARTITA_URL=file://$(source/deploy/package --download)
           fi
-          curl -fsSL --retry 3 -o download.tar.gz "${PARTITA_URL:?set this repository variable}"
+          curl -fsSL --retry 3 -o download.tar.gz "${PARTITA_URL:?write it into this workflow}"
           tar -xzf download.tar.gz --strip-components=1
           echo "$PWD/bin" >> "$GITHUB_PATH"
       - uses: actions/checkout@v4
