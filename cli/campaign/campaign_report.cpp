@@ -38,31 +38,27 @@ bool is_simpler(const counterexample& left, const counterexample& right) {
            std::pair(fault_count(right.schedule), right.id);
 }
 
-/// Any edit moves the instructions of a function, and another seed stalls another of its threads.
-schedule with_stalls_by_function(schedule input) {
-    for (deviation& each : input.deviations) {
-        std::optional<thread_site> site = thread_site_of(each.site.parts());
-        if (!site) continue;
-        site->place = std::string(function_of_place(site->place));
-        site->thread = 0;
-        each.site = site_label(to_text(*site));
+/// Names the test, or the system without the parameters that a search has drawn.
+std::string key_of(schedule input, const counterexample& finding) {
+    if (const auto test = test_of(input)) {
+        const test_place place = place_of(input);
+        return "test " + test->first + '\0' + test->second + '\0' + place.directory + '\0' +
+               place.program;
     }
-    return input;
+    const parameter_names fixed = origin_of(finding).fixed_parameters.value();
+    std::erase_if(input.application.parameters,
+                  [&](const auto& it) { return !fixed.contains(it.first); });
+    return signature_of({input.application, {}, {}}, finding.violation);
 }
 
-/// A flaky test fails in other ways with other seeds, and is still the same test.
-std::string key_of(const schedule& input, const violation& problem) {
-    const auto test = test_of(input);
-    if (!test) return signature_of(with_stalls_by_function(input), problem);
-    const test_place place = place_of(input);
-    return "test " + test->first + '\0' + test->second + '\0' + place.directory + '\0' +
-           place.program;
-}
-
-/// Requires: the two have one key. All tests of an unknown runner have one name.
-bool is_known_as(const counterexample& found, const violation& earlier) {
-    const auto test = test_of(found.schedule);
-    return (test && test->first != whole_program_runner) || same_failure(earlier, found.violation);
+bool is_among(const known_failures& earlier, const counterexample& found) {
+    const auto [first, last] = earlier.equal_range(key_of(found.schedule, found));
+    // A flaky test fails in other ways with other seeds. All tests of an unknown runner have one
+    // name.
+    if (const auto test = test_of(found.schedule); test && test->first != whole_program_runner)
+        return first != last;
+    const failure_needs needs = needs_of(found);
+    return std::any_of(first, last, [&](const auto& it) { return is_same_bug(needs, it.second); });
 }
 
 struct open_unit : campaign_unit {};
@@ -176,11 +172,8 @@ std::vector<const counterexample*> campaign_report::news() const {
     known_failures earlier = baseline;
     std::vector<const counterexample*> found;
     for (const counterexample* const each : failing) {
-        const std::string signature = key_of(each->schedule, each->violation);
-        const auto [first, last] = earlier.equal_range(signature);
-        if (std::any_of(first, last, [&](const auto& it) { return is_known_as(*each, it.second); }))
-            continue;
-        earlier.emplace(signature, each->violation);
+        if (is_among(earlier, *each)) continue;
+        earlier.emplace(key_of(each->schedule, *each), needs_of(*each));
         found.push_back(each);
     }
     return found;
@@ -211,9 +204,7 @@ excuse_counts campaign_report::excuses() const {
     excuse_counts sum;
     for (const campaign_unit& each : all.units) sum.add(each.excuses);
     for (const counterexample& each : all.found) {
-        const auto [first, last] = baseline.equal_range(key_of(each.schedule, each.violation));
-        if (fails(each) &&
-            std::any_of(first, last, [&](const auto& it) { return is_known_as(each, it.second); }))
+        if (fails(each) && is_among(baseline, each))
             sum.add(excused_trials{excuse::baseline, {"baseline"}, 1, each.schedule});
     }
     return sum;
@@ -234,9 +225,8 @@ known_failures failures_in(const session& invocation, const std::string& corpus_
     known_failures failures;
     for (stored_schedule& each : read_schedules(corpus_or_directory)) {
         if (!each.finding || each.finding->status == counterexample_status::fixed) continue;
-        const violation& problem = each.finding->violation;
-        // Recompute it: the stored signature may come from another version.
-        failures.emplace(key_of(each.schedule, problem), problem);
+        const failure_needs needs = needs_of(*each.finding);
+        failures.emplace(key_of(each.schedule, *each.finding), needs);
         // An export has made the path of a cluster file relative to its own directory.
         auto& [name, parameters] = each.schedule.application;
         const auto app = find_application(invocation, name);
@@ -245,7 +235,7 @@ known_failures failures_in(const session& invocation, const std::string& corpus_
         const std::string file = path_within(each.directory, path->second);
         for (const std::string& other : results) {
             path->second = path_from(std::filesystem::path(other).parent_path(), file);
-            failures.emplace(key_of(each.schedule, problem), problem);
+            failures.emplace(key_of(each.schedule, *each.finding), needs);
         }
     }
     return failures;
@@ -282,7 +272,7 @@ std::string news_in_words(const session& invocation, const campaign_report& repo
     }
     std::string text = format_excuses(excuse_reports(report.excuses())) + "found " +
                        grouped(found.size()) + " " + qualifier +
-                       (found.size() == 1 ? "signature:\n" : "signatures:\n");
+                       (found.size() == 1 ? "bug:\n" : "bugs:\n");
     for (const counterexample* each : std::span(found).first(std::min(found.size(), shown_max))) {
         const violation& problem = each->violation;
         const auto test = test_of(each->schedule);

@@ -8,13 +8,14 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/junit.hpp>
 #include <cli/report/session.hpp>
+#include <engine/replaying/failure_needs.hpp>
 #include <engine/searching/verdict.hpp>
 #include <partita/corpus/campaign_results.hpp>
 
 namespace partita::cli {
 
-/// Violations by the signature of their counterexample.
-using known_failures = std::multimap<std::string, violation>;
+/// By the system or the test that has failed.
+using known_failures = std::multimap<std::string, failure_needs>;
 
 /// Campaign results and the files they came from.
 struct campaign_report {
@@ -24,7 +25,7 @@ struct campaign_report {
     /// Of the campaign file, to which the paths in counterexamples are relative. Empty: this one.
     std::filesystem::path directory{};
 
-    /// Returns one new counterexample per signature and bug: fewest faults first, then lowest id.
+    /// Returns one new counterexample per bug: fewest faults first, then lowest id.
     [[nodiscard]] std::vector<const counterexample*> news() const;
 
     /// As one search of all its units would have it. A failure in the baseline does not count.

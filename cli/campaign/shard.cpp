@@ -139,7 +139,7 @@ struct unit_context {
 };
 
 /// The counterexamples of the target that the file of `--continue` has.
-std::vector<stored_schedule> earlier_bugs(const campaign& work, const subject& target) {
+std::vector<stored_schedule> continued_bugs(const campaign& work, const subject& target) {
     std::vector<stored_schedule> entries;
     if (!work.continued) return entries;
     entries.reserve(work.continued->bugs.size());
@@ -193,7 +193,7 @@ unit_outcome run_unit(const unit_context& context, const random_search& search) 
     isolation.repeats_first = !uses_twin;
     findings store(target.app, isolation,
                    unsaved("random", std::to_string(seed), origin_of(target, search.plan)));
-    const std::vector<stored_schedule> bugs = earlier_bugs(context.work, target);
+    const std::vector<stored_schedule> bugs = continued_bugs(context.work, target);
     known_bugs skipped(context.invocation, bugs, isolation);
     const unit_outcome carried = position.index == 0 && context.checkpoint == nullptr
                                      ? replay_earlier_bugs(context, bugs)

@@ -37,10 +37,11 @@ constexpr std::array option_groups{
     help_group{"Faults",
                "--kinds --tolerance --only --membership --first-start --deviations --all-faults "
                "--crash-recovery --disk-errors"},
-    help_group{"Search",
-               "--seed --trials --once --budget --delay-max --keep-going --skip-known "
-               "--no-shrink --all-occur --exhaust --space --stop-at-first --reduce --original "
-               "--symmetry --commuting --states-per-point --examine --floor"},
+    help_group{
+        "Search",
+        "--seed --trials --once --budget --delay-max --keep-going --skip-known --base --from "
+        "--no-shrink --all-occur --exhaust --space --stop-at-first --reduce --original "
+        "--symmetry --commuting --states-per-point --examine --floor"},
     help_group{"Execution", "--jobs --watchdog --part --resume --here --until --twice"},
     help_group{"Results",
                "--corpus --no-save --save-most --rewrite --live --files --trace --all --no-color "

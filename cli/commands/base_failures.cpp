@@ -6,13 +6,16 @@
 
 #include <cli/campaign/working_directory.hpp>
 #include <cli/report/failure.hpp>
+#include <engine/replaying/counterexamples.hpp>
+#include <engine/replaying/failure_needs.hpp>
 #include <engine/replaying/files.hpp>
+#include <engine/replaying/known_bugs.hpp>
 #include <entrances/suites/test_place.hpp>
 #include <entrances/suites/test_suite.hpp>
+#include <partita/schedules/codec.hpp>
 #include <partita/text/own_program.hpp>
 #include <partita/text/program_failure.hpp>
-#include <partita/trials/causes.hpp>
-#include <partita/trials/supervision.hpp>
+#include <partita/text/secrets.hpp>
 #include "checkout_paths.hpp"
 #include "other_programs.hpp"
 
@@ -34,13 +37,11 @@ bool is_of_actors(const session& invocation, stored_schedule input) {
 
 /// Actors are compiled into this program, so only the base's own build of it has their old code.
 std::vector<std::string> command_for_base(const session& invocation,
-                                          const std::vector<present_failure>& failures,
+                                          const std::vector<stored_schedule>& inputs,
                                           const fs::path& base) {
     const own_program own = find_own_program();
-    const auto has_actors = [&](const present_failure& it) {
-        return is_of_actors(invocation, it.input);
-    };
-    if (std::ranges::none_of(failures, has_actors)) return own.command();
+    const auto has_actors = [&](const stored_schedule& it) { return is_of_actors(invocation, it); };
+    if (std::ranges::none_of(inputs, has_actors)) return own.command();
     const std::optional<fs::path> path = within_checkout(own.name);
     if (!path) {
         throw failure("--base: the actors are part of " + own.name.string() +
@@ -77,72 +78,133 @@ std::optional<std::string> search_path_in_base(const checkouts& paths) {
     return moved;
 }
 
-/// Two programs can fail with the same words, and two suites can have a test of the same name. The
-/// command of a test varies with the tests that run together with it.
-bool runs_same_system(const schedule& left, const schedule& right) {
-    if (is_of_named_test(left)) return place_of(left) == place_of(right);
-    const auto is_equal = [&](const std::string& name) {
-        const auto value_in = [&](const schedule& input) {
-            const auto found = input.application.parameters.find(name);
-            return found == input.application.parameters.end() ? "" : found->second;
-        };
-        return value_in(left) == value_in(right);
-    };
-    return left.application.name == right.application.name && is_equal("command") &&
-           is_equal("cluster");
-}
+class base_checkout final : public base_build {
+   public:
+    base_checkout(const session& invocation, base_options options)
+        : invocation_(invocation),
+          options_(std::move(options)),
+          paths_(checkouts_with(fs::canonical(options_.directory))) {}
 
-/// What a failure needs, from the most common to the rarest.
-enum class need : std::uint8_t { no_fault, fault, power_loss };
-
-need need_of(const schedule& failing) {
-    if (detail::injects_power_loss(failing)) return need::power_loss;
-    return fault_count(failing) == 0 ? need::no_fault : need::fault;
-}
-
-/// How a replay in the base relates to a failure here.
-enum class relation : std::uint8_t {
-    other_counterexample,
-    same_counterexample,
-    same_trial,  ///< neither replay has edited its schedule
-};
-
-bool is_same_bug(const present_failure& present, const stored_schedule& input, const replayed& old,
-                 relation between, const checkouts& paths) {
-    if (!old.reproduces()) return false;
-    // A change that makes a rare failure more common has added something.
-    const schedule& in_base =
-        old.outcome.replayed.application.name.empty() ? input.schedule : old.outcome.replayed;
-    if (need_of(present.replay.outcome.replayed) < need_of(in_base)) return false;
-    if (test_of(present.input.schedule) != test_of(input.schedule)) return false;
-    const violation here =
-        without_directories(present.replay.outcome.report.violation.value(), paths);
-    const violation there = without_directories(old.outcome.report.violation.value(), paths);
-    if (is_of_named_test(input.schedule)) {
-        if (same_failure(here, there) &&
-            stable_words(here.explanation) == stable_words(there.explanation))
-            return true;
-        // A flaky test fails in other ways with other schedules, and is still the same test.
-        return need_of(present.replay.outcome.replayed) != need::no_fault;
+    [[nodiscard]] bool fails_equally(const schedule& input,
+                                     const violation& problem) const override {
+        const std::optional<replayed> old = is_of_named_test(input) ? std::nullopt : run(input);
+        return old && old->reproduces() &&
+               comparable(old->outcome.report.violation.value()) == comparable(problem);
     }
-    if (!same_failure(here, there)) return false;
-    if ((here.identity && there.identity) || between == relation::same_trial) return true;
-    // Without an identity, two bugs can have one kind, such as a missing timeout at two calls.
-    if (stable_words(here.explanation) != stable_words(there.explanation)) return false;
-    if (between == relation::same_counterexample) return true;
-    // They can have the same words too, such as two ways of losing data.
-    const application& app = present.replay.app.value();
-    return is_explained_by(cause_of(app, {present.replay.outcome.replayed, here}),
-                           cause_of(app, {in_base, there}));
-}
 
-/// A test that the base lacks fails there in each trial, perhaps with the same words. So the replay
-/// of a test shows something only if the same test passes there without faults.
-stored_schedule without_faults(const stored_schedule& input) {
-    schedule plain = input.schedule;
-    plain.deviations.clear();
-    return as_stored(with_schedule(input.finding.value(), std::move(plain)), input.name, {});
-}
+    [[nodiscard]] bool holds(const schedule& input) const override {
+        const std::optional<replayed> old = run(input);
+        return old && old->outcome.report.verdict == verdict::holds;
+    }
+
+    [[nodiscard]] bool has_failure(const subject& target, const schedule& input,
+                                   const trial_report& report) const override {
+        replayed present;
+        present.app = target.app;
+        present.outcome.replayed = input;
+        present.outcome.report = report;
+        present.property = target.property;
+        return have_failures({{own_counterexample(present), present}}).front();
+    }
+
+    [[nodiscard]] std::vector<bool> have_failures(
+        const std::vector<present_failure>& failures) const {
+        std::vector<stored_schedule> inputs;
+        inputs.reserve(failures.size());
+        for (const present_failure& each : failures) {
+            stored_schedule& input = inputs.emplace_back(
+                each.replay.fails_differently ? own_counterexample(each.replay) : each.input);
+            // A new search of the base would find any old bug with these kinds of fault.
+            if (input.finding && each.replay.outcome.fit == replay_fit::exact &&
+                !needs_of(*input.finding).has_narrow_window())
+                forget_plan(*input.finding);
+        }
+        const std::vector<replayed> replays = replay_there(inputs);
+        std::vector<bool> is_old(failures.size());
+        for (std::size_t index = 0; index < failures.size(); ++index)
+            is_old[index] = fails_alike(inputs[index], failures[index].replay, replays[index]);
+        return is_old;
+    }
+
+   private:
+    [[nodiscard]] static stored_schedule own_counterexample(const replayed& present) {
+        return as_stored(
+            counterexample_of(present.app.value(), present.outcome.replayed, present.outcome.report,
+                              "scenario", "", {.property = present.property}),
+            "a failure", {});
+    }
+
+    [[nodiscard]] std::vector<replayed> replay_there(std::vector<stored_schedule> inputs) const {
+        const std::vector<std::string> command = command_for_base(invocation_, inputs, paths_.base);
+        for (stored_schedule& each : inputs) each = as_input_of_base(invocation_, each, paths_);
+        const working_directory in_base(paths_.base);
+        return replay_in(invocation_, command, inputs, options_.arguments,
+                         search_path_in_base(paths_));
+    }
+
+    /// Nothing unless the base can run the schedule as it is.
+    [[nodiscard]] std::optional<replayed> run(const schedule& input) const try {
+        stored_schedule plain;
+        plain.schedule = input;
+        plain.text = masked(to_text(input));
+        replayed old = replay_there({plain}).front();
+        if (old.outcome.fit != replay_fit::exact) return std::nullopt;
+        return old;
+    } catch (const failure&) {
+        return std::nullopt;
+    }
+
+    /// What the base prints has marks for secrets, and paths of its own.
+    [[nodiscard]] violation comparable(violation problem) const {
+        problem.explanation = masked(problem.explanation);
+        if (problem.identity) problem.identity->text = masked(problem.identity->text);
+        return without_directories(std::move(problem), paths_);
+    }
+
+    /// A test that the base lacks fails there in each trial, perhaps with the same words.
+    [[nodiscard]] bool has_test(schedule input) const {
+        if (options_.tests.contains(test_of(input).value().second)) return true;
+        input.deviations.clear();
+        if (holds(input)) return true;
+        const std::optional<fs::path> file = within_checkout(options_.corpus_file);
+        return file && std::ranges::any_of(entries_in(paths_.base / *file), [&](const auto& it) {
+                   return test_of(it.schedule) == test_of(input) &&
+                          place_of(it.schedule) == place_of(input);
+               });
+    }
+
+    [[nodiscard]] bool fails_alike(const stored_schedule& input, const replayed& present,
+                                   const replayed& old) const {
+        if (!old.reproduces()) return false;
+        const application& app = present.app.value();
+        const schedule& failing = present.outcome.replayed;
+        const violation here = comparable(present.outcome.report.violation.value());
+        const violation there = comparable(old.outcome.report.violation.value());
+        const failure_needs needs = needs_of(app, {failing, here});
+        // A crash test tries all states there, also with harsher faults.
+        const failure_needs old_needs =
+            needs_of(app, {old.outcome.replayed, there}).without_windows();
+        if (is_of_named_test(failing)) {
+            // A flaky test fails in other ways with other schedules, and is still the same test.
+            const bool has_same_words =
+                is_same_bug(needs, old_needs) &&
+                stable_words(here.explanation) == stable_words(there.explanation);
+            return (has_same_words || fault_count(failing) != 0) && has_test(failing);
+        }
+        if (is_same_bug(needs, old_needs)) return true;
+        if (!input.finding || old.outcome.fit != replay_fit::exact ||
+            present.outcome.fit != replay_fit::exact)
+            return false;
+        stored_schedule of_base = input;
+        of_base.finding->violation = there;
+        of_base.finding->trace_hash = 0;  // of another build
+        return is_reworded(invocation_, of_base, here, options_.isolation);
+    }
+
+    const session& invocation_;
+    base_options options_;
+    checkouts paths_;
+};
 
 }  // namespace
 
@@ -159,52 +221,26 @@ void check_base(const fs::path& directory) {
         throw failure("--base " + directory.string() + ": expected another checkout than this one");
 }
 
+std::set<std::string> build_tests_in(const session& invocation, const fs::path& base,
+                                     const suite_source& source) try {
+    const working_directory in_base(base);
+    std::set<std::string> names;
+    for (const listed_test& each : invocation.list_suite(source).tests) names.insert(each.name);
+    return names;
+} catch (const failure& error) {
+    warn(std::string("warning: the base has no tests, so each failure is new: ") + error.what());
+    return {};
+}
+
 std::vector<bool> occur_in_base(const session& invocation,
                                 const std::vector<present_failure>& failures,
                                 const base_options& options) {
     if (failures.empty()) return {};
-    const fs::path base = fs::canonical(options.directory);
-    const std::vector<std::string> command = command_for_base(invocation, failures, base);
-    const std::optional<fs::path> corpus_file = within_checkout(options.corpus_file);
-    const checkouts paths = checkouts_with(base);
-    std::vector<stored_schedule> inputs;
-    inputs.reserve(failures.size());
-    for (const present_failure& each : failures)
-        inputs.push_back(as_input_of_base(invocation, each.input, paths));
+    return base_checkout(invocation, options).have_failures(failures);
+}
 
-    const working_directory in_base(base);
-    if (corpus_file && is_file(*corpus_file)) {
-        for (const stored_schedule& each : read_schedules(*corpus_file))
-            inputs.push_back(as_input_of_base(invocation, each, paths));
-    }
-    const std::size_t compared = inputs.size();
-    std::map<std::size_t, std::size_t> plain_runs;  // by the index of the failure
-    for (std::size_t own = 0; own < failures.size(); ++own) {
-        if (!inputs[own].finding || !is_of_named_test(inputs[own].schedule)) continue;
-        plain_runs[own] = inputs.size();
-        inputs.push_back(without_faults(inputs[own]));
-    }
-    const std::vector<replayed> replays =
-        replay_in(invocation, command, inputs, options.arguments, search_path_in_base(paths));
-    const auto is_meaningful = [&](std::size_t index) {
-        return !plain_runs.contains(index) || !replays[plain_runs.at(index)].reproduces();
-    };
-
-    std::vector<bool> is_old(failures.size());
-    for (std::size_t own = 0; own < failures.size(); ++own) {
-        for (std::size_t other = 0; other < compared && !is_old[own]; ++other) {
-            if (!is_meaningful(other) ||
-                !runs_same_system(inputs[own].schedule, inputs[other].schedule))
-                continue;
-            const bool is_exact = failures[own].replay.outcome.fit == replay_fit::exact &&
-                                  replays[other].outcome.fit == replay_fit::exact;
-            const relation between = own != other ? relation::other_counterexample
-                                     : is_exact   ? relation::same_trial
-                                                  : relation::same_counterexample;
-            is_old[own] = is_same_bug(failures[own], inputs[other], replays[other], between, paths);
-        }
-    }
-    return is_old;
+std::shared_ptr<const base_build> open_base(const session& invocation, base_options options) {
+    return std::make_shared<base_checkout>(invocation, std::move(options));
 }
 
 }  // namespace partita::cli

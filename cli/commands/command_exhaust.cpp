@@ -295,6 +295,7 @@ int exhaust(const session& invocation, exhaust_arguments args) {
         print(args.json ? to_json(target.base) + "\n" : description_of(target, plan));
         return exit_code::holds;
     }
+    if (const std::optional<int> code = begin_with_base(invocation, args)) return *code;
     findings store(target.app, isolation_of(args.workers),
                    {args.corpus,
                     !args.no_save,

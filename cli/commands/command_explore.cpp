@@ -67,6 +67,7 @@ exploration search(const session& invocation, const subject& target, const fault
                            .shrinks = !args.no_shrink,
                            .judges_first_start = args.options.judges_first_start,
                            .skipped = skipped ? &*skipped : nullptr,
+                           .base = args.base.get(),
                            .store = &store,
                            .on_progress = [&](const progress& it) { bar.show(it); }};
     // The shrink of actors ends before anyone could read this.
@@ -152,6 +153,7 @@ int explore_with(const session& invocation, explore_arguments args) {
 
         return exit_code::holds;
     }
+    if (const std::optional<int> code = begin_with_base(invocation, args)) return *code;
     start_coverage(target.app, args.code);
     if (!args.budget && !args.trials) {
         args.budget = detail::system_of(target.app).budgets.search_time;

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 
 #include <partita/corpus/corpus.hpp>
@@ -12,6 +13,7 @@
 #include <cli/report/progress_bar.hpp>
 #include <cli/report/replay_text.hpp>
 #include <cli/report/terminal.hpp>
+#include <cli/searches/search_options.hpp>
 #include <cli/searches/search_report.hpp>
 #include <cli/why/page.hpp>
 #include <engine/replaying/files.hpp>
@@ -104,6 +106,14 @@ PARTITA_PARTIAL_MESSAGE(regression_report, program, id, name, application, repla
                         trace_changed, neighbours, undecided, overlapping, verdict, violation,
                         status, fails_differently, nearby_violation, nearby_failing, excuses,
                         in_base, failing_schedule)
+
+std::vector<regression_report> reports_of(const session& invocation,
+                                          const std::vector<regression>& all) {
+    std::vector<regression_report> reports;
+    reports.reserve(all.size());
+    for (const regression& each : all) reports.push_back({{each.replay.outcome}, each, invocation});
+    return reports;
+}
 
 std::string replay_line(session invocation, const regression& regression,
                         const std::string& corpus_file) {
@@ -265,15 +275,22 @@ void mark_old_failures(const session& invocation, const base_options& base,
     }
 }
 
-void compare_with_base(const session& invocation, const regress_arguments& args,
-                       std::vector<regression>& all) {
-    constexpr int rounds_max = 8;  // each gets past at least one more old failure
-    base_options base{args.base.value(), args.corpus.value_or(corpus_usual), {}};
+base_options base_options_of(const regress_arguments& args) {
+    base_options base{.directory = args.base.value(),
+                      .corpus_file = args.corpus.value_or(corpus_usual),
+                      .arguments = {},
+                      .isolation = isolation_of(args.workers)};
     if (args.neighbours_max)
         base.arguments.push_back("--neighbours=" + std::to_string(*args.neighbours_max));
     if (args.jobs) base.arguments.push_back("--jobs=" + std::to_string(*args.jobs));
     if (args.workers.watchdog)
         base.arguments.push_back("--watchdog=" + to_text(*args.workers.watchdog));
+    return base;
+}
+
+void compare_with_base(const session& invocation, const regress_arguments& args,
+                       const base_options& base, std::vector<regression>& all) {
+    constexpr int rounds_max = 8;  // each gets past at least one more old failure
     try {
         mark_old_failures(invocation, base, all);
         std::vector<violation> old;
@@ -414,14 +431,10 @@ int regress(const session& invocation, const regress_arguments& args) {
     const std::vector<regression> skipped = uses_programs
                                                 ? replay_all_in(invocation, args.programs, all)
                                                 : replay_all(invocation, all, args);
-    if (args.base) compare_with_base(invocation, args, all);
+    if (args.base) compare_with_base(invocation, args, base_options_of(args), all);
     if (args.junit) write_result(*args.junit, junit_of(invocation, all, skipped, corpus_file));
     if (args.json) {
-        std::vector<regression_report> reports;
-        reports.reserve(all.size());
-        for (const regression& each : all)
-            reports.push_back({{each.replay.outcome}, each, invocation});
-        print_json(reports);
+        print_json(reports_of(invocation, all));
     } else {
         print_text(invocation, all, corpus_file);
     }
@@ -440,14 +453,69 @@ int regress(const session& invocation, const regress_arguments& args) {
         complain("interrupted: " +
                  (uses_programs ? counted(skipped.size(), "replay") + " skipped"
                                 : counted(skipped.size(), "counterexample") + " not replayed"));
-        return exit_code::inconclusive;
     }
+    // After a signal, a failure may not have been compared with the base.
+    if (interruptions::came() != 0 || !skipped.empty()) return exit_code::inconclusive;
     return exit_code_of(conclusion_of(all, damaged));
+}
+
+// ---- before a search with --base ----
+
+/// Takes the place of the report of the search.
+struct committed_report {
+    partita::verdict verdict;
+    std::vector<regression_report> committed;
+};
+PARTITA_PARTIAL_MESSAGE(committed_report, verdict, committed)
+
+std::vector<regression> committed_counterexamples(const search_options& search) {
+    namespace fs = std::filesystem;
+    const fs::path directory = search.committed_directory.value_or("regressions");
+    const auto is_schedule = [](const fs::path& it) { return it.extension() == ".schedule"; };
+    std::vector<regression> all;
+    if (!search.committed_directory &&
+        (!fs::is_directory(directory) ||
+         std::none_of(fs::directory_iterator(directory), {}, is_schedule)))
+        return all;
+    for (const fs::path& file : schedule_files_in(directory)) all.push_back({read_schedule(file)});
+    return all;
+}
+
+std::optional<int> check_change(const session& invocation, search_options& search,
+                                const suite_source* suite) {
+    regress_arguments args;
+    args.base = search.base_directory;
+    args.corpus = search.corpus;
+    args.workers = search.workers;
+    args.jobs = search.workers.jobs;
+    args.progress = search.progress;
+    check_base(args.base.value());
+    base_options base = base_options_of(args);
+    if (suite != nullptr) base.tests = build_tests_in(invocation, base.directory, *suite);
+    search.base = open_base(invocation, base);
+
+    std::vector<regression> all = committed_counterexamples(search);
+    if (all.empty()) return std::nullopt;
+    const interruptions signal_guard;
+    if (replay_all(invocation, all, args).empty()) compare_with_base(invocation, args, base, all);
+    if (interruptions::came() != 0) throw interrupted{};
+    if (!search.json) print_text(invocation, all, search.corpus);
+    const conclusion end = conclusion_of(all);
+    if (end.verdict == verdict::inconclusive) {
+        const regression& first = *std::ranges::find(all, exit_code::inconclusive, entry_code);
+        search.committed.lack = bound_violation(
+            "committed counterexample", first.input.name + ": " + replay_summary(first.replay));
+    }
+    if (end.verdict != verdict::violated) return std::nullopt;
+    if (search.json) print_json(committed_report{end.verdict, reports_of(invocation, all)});
+    if (search.junit) write_result(*search.junit, junit_of(invocation, all, {}, search.corpus));
+    return exit_code::violated;
 }
 
 }  // namespace
 
 void add_regress(declaration& parser, session& invocation) {
+    invocation.check_change = check_change;
     declaration command =
         parser.sub("regress", "Replay all counterexamples; fail when one reproduces",
                    "--from regressions --junit report.xml");

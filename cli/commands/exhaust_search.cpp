@@ -96,6 +96,7 @@ exhaustion exhaust_with(const exhaust_arguments& args, const subject& target,
                                 .isolation = isolation_of(args.workers),
                                 .budget = args.budget,
                                 .skipped = skipped,
+                                .base = args.base.get(),
                                 .store = &store,
                                 .on_progress = [&](const progress& it) { bar.show(it); }},
                                options);

@@ -82,12 +82,16 @@ std::string format_result(const explore_report& report) {
     if (report.reason && report.verdict == verdict::inconclusive)
         text = format_verdict(report.verdict, report.reason);
     if (report.verdict == verdict::holds) {
-        text = report.known_failures.value_or(0) == 0
-                   ? "verdict: holds in the trials that ran\n"
-                   : "verdict: no new failure in the trials that ran\n";
+        text =
+            report.known_failures.value_or(0) + report.result.excuses.trials_of(excuse::baseline) ==
+                    0
+                ? "verdict: holds in the trials that ran\n"
+                : "verdict: no new failure in the trials that ran\n";
         if (!report.first_start_failures.empty())
             text.insert(text.size() - 1, ", apart from the first start");
     }
+    if (report.result.holds_on_base)
+        text += "because: a trial is inconclusive here, but holds on the base\n";
     if (report.interrupted) text += "interrupted: the results are partial\n";
     if (finding) {
         text += "found with " + counted(fault_count(finding->generated), "fault");

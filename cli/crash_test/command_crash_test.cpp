@@ -315,12 +315,13 @@ crash_search_result search(const session& invocation, const subject& target,
                                 .budget = args.budget.value_or(usual_crash_budget),
                                 .keeps_going = args.keeps_going || args.budget.has_value(),
                                 .skipped = skipped ? &*skipped : nullptr,
+                                .base = args.base.get(),
                                 .store = &store,
                                 .on_progress = show},
                                args.states);
 }
 
-int run_crash_test(const session& invocation, const crash_arguments& args) {
+int run_crash_test(const session& invocation, crash_arguments args) {
     const subject target = crash_subject(invocation, args);
     if (args.prints) {
         print(args.json ? to_json(target.base) + "\n" : to_text(target.base));
@@ -329,6 +330,7 @@ int run_crash_test(const session& invocation, const crash_arguments& args) {
     if (args.keeps_going && args.states.stops_at_first)
         throw failure("--keep-going, --stop-at-first: expected one of the two");
     check_files(args);
+    if (const std::optional<int> code = begin_with_base(invocation, args)) return *code;
     findings store(target.app, isolation_of(args.workers),
                    {.corpus_file = args.corpus,
                     .save = !args.no_save,

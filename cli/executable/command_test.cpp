@@ -24,7 +24,8 @@ std::string identity_of(const suite_arguments& args) {
            as_json(std::vector<std::string>{options.plan.kinds.value_or(""),
                                             options.delay_max.value_or(""), args.corpus}) +
            as_json(std::vector<std::uint64_t>{args.seed.has_value(), args.seed.value_or(0),
-                                              args.runs_once, args.no_save, args.skips_known});
+                                              args.runs_once, args.no_save, args.skips_known}) +
+           args.base_directory.value_or("");
 }
 
 suite_results run_tests(const suite_context& context, const suite_arguments& args,
@@ -60,7 +61,7 @@ void print_descriptions(const suite_context& context, const test_suite& suite, b
     if (is_json) print_json(schedules);
 }
 
-int test_suite_with(const session& invocation, const suite_arguments& args) {
+int test_suite_with(const session& invocation, suite_arguments args) {
     suite_options options = args.suite;
     // At the next noon, all files and certificates exist already, and the day does not end soon.
     constexpr std::chrono::hours until_noon(13);
@@ -80,6 +81,8 @@ int test_suite_with(const session& invocation, const suite_arguments& args) {
         print_descriptions(context, suite, args.json);
         return exit_code::holds;
     }
+    if (const std::optional<int> code = begin_with_base(invocation, args, &options)) return *code;
+    context.base = args.base.get();
     const interruptions signal_guard;
     suite_results results = run_tests(context, args, std::move(suite));
     write_pages(invocation, args, results);

@@ -22,10 +22,11 @@ enum exit_code : int {
     return value == verdict::violated ? exit_code::violated : exit_code::inconclusive;
 }
 
-/// The exit code of every command that searches. A signal leaves even a failure incomplete.
+/// The exit code of every command that searches. A failure counts also after a signal.
 [[nodiscard]] inline int exit_code_of(const conclusion& end) {
     if (end.is_nondeterministic) return exit_code::nondeterministic;
-    return interruptions::came() != 0 ? exit_code::inconclusive : exit_code_of(end.verdict);
+    const bool is_cut = interruptions::came() != 0 && end.verdict == verdict::holds;
+    return is_cut ? exit_code::inconclusive : exit_code_of(end.verdict);
 }
 
 }  // namespace partita::cli

@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -21,6 +22,7 @@ class socket_node;
 namespace partita::cli {
 
 class search_extension;
+struct search_options;
 
 /// Makes the node join what a source finds, until the returned handle is destroyed.
 using discovery_starter = std::function<std::shared_ptr<void>(socket_node&)>;
@@ -39,6 +41,9 @@ struct session : catalog {
     /// Builds and lists a suite of tests. Null: the program does not link the runners.
     test_suite (*list_suite)(const suite_source&) = nullptr;
     crash_source_maker make_crash_source = nullptr;  ///< null: it links no crash tests
+    /// See begin_with_base(). Null: it does not link `regress`.
+    std::optional<int> (*check_change)(const session&, search_options&,
+                                       const suite_source*) = nullptr;
 };
 
 }  // namespace partita::cli

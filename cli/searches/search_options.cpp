@@ -52,6 +52,12 @@ void declare_failures(declaration& command, search_options& options,
         "--skip-known",
         "Ignore failures with the cause of a counterexample in the corpus that still fails",
         options.skips_known);
+    command.path({"--base", "DIR",
+                  "A built checkout of the base commit: fail only for what the change has caused"},
+                 options.base_directory);
+    command.path({"--from", "DIR",
+                  "With --base: the counterexamples to replay first (default: regressions)"},
+                 options.committed_directory);
     command.toggle("--print", "Only print the description of what is tested", options.prints);
 }
 
@@ -60,6 +66,17 @@ void check_files(const search_options& options) {
     if (options.html) check_distinct(*options.html, options.corpus);
     if (options.junit && options.junit == options.html)
         throw failure("--junit, --html: expected two files");
+}
+
+std::optional<int> begin_with_base(const session& invocation, search_options& options,
+                                   const suite_source* suite) {
+    if (!options.base_directory) {
+        if (options.committed_directory) throw failure("--from: expected --base too");
+        return std::nullopt;
+    }
+    if (options.skips_known) throw failure("--base, --skip-known: expected one of the two");
+    if (invocation.check_change == nullptr) throw failure("--base: this program lacks `regress`");
+    return invocation.check_change(invocation, options, suite);
 }
 
 std::optional<known_bugs> skipped_bugs(const session& invocation, const subject& target,

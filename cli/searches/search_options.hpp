@@ -1,5 +1,6 @@
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -24,16 +25,33 @@ struct search_options {
     std::optional<std::string> html;
     bool is_verbose = false;
     bool json = false;
+    std::optional<std::string> base_directory;
+    std::optional<std::string> committed_directory;
+
+    // begin_with_base() sets these.
+    std::shared_ptr<const base_build> base;
+    search_facts committed;  ///< of the replays of the committed counterexamples
+
+    [[nodiscard]] conclusion conclusion_of(search_facts facts) const {
+        facts.add(committed);
+        return conclude(facts);
+    }
 };
 
 /// Declares `--no-save`, the workers, the corpus, the progress and the forms of the report.
 void declare_results(declaration&, search_options&);
 
-/// Declares `--keep-going` with this help, `--skip-known` and `--print`.
+/// Declares `--keep-going` with this help, `--skip-known`, `--base`, `--from` and `--print`.
 void declare_failures(declaration&, search_options&, const std::string& keep_going_help);
 
 /// Throws failure if two of the files are one. Call it before the search.
 void check_files(const search_options&);
+
+/// With `--base`, opens the base, builds the suite there, and replays the committed
+/// counterexamples. If the change has broken one, prints that result and returns the exit code.
+/// Throws failure.
+[[nodiscard]] std::optional<int> begin_with_base(const session&, search_options&,
+                                                 const suite_source* = nullptr);
 
 /// Nothing without `--skip-known`. Throws failure if the corpus is unusable.
 [[nodiscard]] std::optional<known_bugs> skipped_bugs(const session&, const subject&,

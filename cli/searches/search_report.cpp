@@ -126,7 +126,11 @@ std::vector<excuse_report> search_report::excuses() const {
 }
 
 std::string search_report::excuses_text() const {
-    return cli::excuses_text(invocation, result.excuses, end.verdict, options, &target);
+    std::string text = cli::excuses_text(invocation, result.excuses, end.verdict, options, &target);
+    if (result.unexamined_failures != 0 && end.verdict != verdict::violated)
+        text += fields("", {"judged only by resemblance to an old bug: " +
+                            counted(result.unexamined_failures, "failure")});
+    return text;
 }
 
 std::vector<junit_case> search_report::test_cases() const {

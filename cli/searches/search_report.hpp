@@ -28,7 +28,7 @@ struct search_report {
     const subject& target;
     const search_result& result;
     const findings& store;
-    conclusion end = conclude(result);
+    conclusion end = options.conclusion_of(facts_of(result));
 
     /// Its shortest id in the corpus. Nothing if it was not saved.
     [[nodiscard]] std::optional<std::string> name_of(const bug_group&) const;

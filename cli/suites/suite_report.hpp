@@ -20,7 +20,7 @@ struct suite_report {
     const session& invocation;
     const suite_arguments& args;
     const suite_results& results;
-    conclusion end = conclude(facts_of(results, args.suite.plan.kinds.has_value()));
+    conclusion end = args.conclusion_of(facts_of(results, args.suite.plan.kinds.has_value()));
 
     [[nodiscard]] std::string as_text() const;
     [[nodiscard]] std::string as_json_text() const;

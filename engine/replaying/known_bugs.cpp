@@ -82,7 +82,7 @@ bool is_quoted_in(const std::string& explanation, const program_failure& failure
 /// For an entry of an earlier release, which has no identity. The trace has only the last lines of
 /// output, so two bugs can have one hash. An equal hash shows the same bug only if the files are
 /// unchanged too.
-bool is_same_bug(const application& app, const counterexample& entry, const trial_report& replay) {
+bool shows_entry(const application& app, const counterexample& entry, const trial_report& replay) {
     const std::optional<program_failure>& failure = replay.violation.value().failure;
     return failure && ((replay.trace_hash == entry.trace_hash && has_same_files(app, entry)) ||
                        is_quoted_in(entry.violation.explanation, *failure));
@@ -96,33 +96,47 @@ known_bugs::known_bugs(const catalog& systems, const std::vector<stored_schedule
     for (const stored_schedule& each : inputs) entries_.push_back({each});
 }
 
-const std::optional<trial_report>& known_bugs::present_failure(entry& stored) const {
-    if (stored.is_replayed) return stored.failure;
-    const replayed replay = replay_alone(systems_, stored.input, isolation_);
-    stored.is_replayed = true;
-    if (replay.reproduces() && !replay.fails_differently) stored.failure = replay.outcome.report;
-    return stored.failure;
+void known_bugs::replay(entry& stored) const {
+    const counterexample& finding = stored.input.finding.value();
+    const replayed present = replay_alone(systems_, stored.input, isolation_);
+    const replay_outcome& outcome = present.outcome;
+    if (!present.reproduces()) return;
+    const violation& problem = outcome.report.violation.value();
+    if (present.fails_differently && (outcome.fit != replay_fit::exact ||
+                                      !is_reworded(systems_, stored.input, problem, isolation_)))
+        return;
+    const application& app = present.app.value();
+    stored.is_identified = finding.violation.identity || !problem.identity ||
+                           shows_entry(app, finding, outcome.report);
+    stored.needs = failure_needs{problem, needs_of(finding).faults};
+    const bool may_have_moved = outcome.trace_changed && stored.needs->has_narrow_window();
+    if (finding.inputs.contains(needs_input) && !may_have_moved) return;
+    process_runner trials(app, {}, isolation_);
+    failure_needs measured = measured_needs(app, outcome.replayed, outcome.report, trials);
+    // An edit may rename the files of a window. One that removes its bounds has added a bug.
+    if (!outcome.trace_changed || measured.has_narrow_window()) stored.needs = std::move(measured);
 }
 
-bool known_bugs::explains(const application& app, const failure_cause& cause) {
-    return std::ranges::any_of(entries_, [&](entry& it) {
-        const counterexample& finding = it.input.finding.value();
-        failure_cause stored = cause_of(app, {finding.schedule, finding.violation});
-        const bool lacks_identity = !stored.identity && cause.identity;
-        if (lacks_identity) stored.identity = cause.identity;  // until the replay has shown it
-        if (!is_explained_by(cause, stored)) return false;
-        const std::optional<trial_report>& replay = present_failure(it);
-        if (!replay || !lacks_identity) return replay.has_value();
-        stored.identity = replay->violation.value().identity;
-        return is_same_bug(app, finding, *replay) && is_explained_by(cause, stored);
-    });
+bool known_bugs::has_symptom(entry& stored, const violation& problem) const {
+    const violation& own = stored.input.finding.value().violation;
+    if (own.property != problem.property || own.kind != problem.kind) return false;
+    if (!stored.is_replayed) replay(stored);
+    stored.is_replayed = true;
+    return stored.needs && same_failure(stored.needs->symptom, problem);
+}
+
+std::vector<failure_needs> known_bugs::needs_with(const violation& problem) {
+    std::vector<failure_needs> all;
+    for (entry& each : entries_) {
+        if (has_symptom(each, problem) && each.is_identified) all.push_back(each.needs.value());
+    }
+    return all;
 }
 
 bool known_bugs::has_entry_for(const violation& problem) {
     return std::ranges::any_of(entries_, [&](entry& it) {
-        if (!same_failure(it.input.finding.value().violation, problem)) return false;
-        const std::optional<trial_report>& replay = present_failure(it);
-        return replay && same_failure(replay->violation.value(), problem);
+        return same_failure(it.input.finding.value().violation, problem) &&
+               has_symptom(it, problem);
     });
 }
 

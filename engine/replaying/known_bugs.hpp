@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
+#include <engine/replaying/failure_needs.hpp>
 #include <engine/replaying/schedule_source.hpp>
-#include <partita/trials/causes.hpp>
 #include <partita/workers/isolation.hpp>
 
 namespace partita::engine {
@@ -17,8 +17,8 @@ class known_bugs {
     /// The catalog must outlive this.
     known_bugs(const catalog&, const std::vector<stored_schedule>&, const isolation_options&);
 
-    /// Whether an entry explains a failure with this cause; see is_explained_by().
-    [[nodiscard]] bool explains(const application&, const failure_cause&);
+    /// What the entries with this symptom need in the present build.
+    [[nodiscard]] std::vector<failure_needs> needs_with(const violation&);
 
     /// Whether an entry has this failure, by whichever faults.
     [[nodiscard]] bool has_entry_for(const violation&);
@@ -27,10 +27,12 @@ class known_bugs {
     struct entry {
         stored_schedule input;
         bool is_replayed = false;
-        std::optional<trial_report> failure{};  ///< of the replay, if it fails as stored
+        std::optional<failure_needs> needs{};  ///< if the replay fails as stored
+        bool is_identified = true;  ///< otherwise the replay may have met any bug of its kind
     };
 
-    [[nodiscard]] const std::optional<trial_report>& present_failure(entry&) const;
+    void replay(entry&) const;
+    [[nodiscard]] bool has_symptom(entry&, const violation&) const;
 
     const catalog& systems_;
     isolation_options isolation_;

@@ -1,10 +1,12 @@
 #include <engine/replaying/replaying.hpp>
 
 #include <algorithm>
+#include <set>
 
 #include <engine/replaying/counterexamples.hpp>
 #include <engine/replaying/files.hpp>
 #include <engine/replaying/fixes.hpp>
+#include <engine/replaying/fresh_search.hpp>
 #include <engine/replaying/known_bugs.hpp>
 #include <engine/replaying/lost_checks.hpp>
 #include <engine/replaying/search_origin.hpp>
@@ -19,6 +21,7 @@
 #include <partita/text/assert.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/number.hpp>
+#include <partita/text/program_failure.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/delays.hpp>
 #include <partita/trials/neighbourhood.hpp>
@@ -195,6 +198,8 @@ replayed replay_finding(const catalog& systems, stored_schedule& input,
     const assertion_counts assertions =
         search_for_failure(systems, input, isolation, depth, result);
     judge_replay(systems, input, assertions, isolation, result);
+    if (status_of(result) == counterexample_status::fixed && depth.neighbours_max != 0U)
+        search_afresh(input, isolation, depth.neighbours_max, result);
     if (result.outcome.trace_changed) {
         std::ranges::move(changed_inputs(app, finding, input.schedule),
                           std::back_inserter(result.notices));
@@ -216,6 +221,40 @@ replayed replay_plain(const catalog& systems, stored_schedule& input,
         if (!types) throw failure(input.name + ": " + types.error().message);
     }
     return result;
+}
+
+/// Whether replacing one word turns the first text into the second.
+bool differ_in_one_name(const std::string& one, const std::string& other) {
+    const std::vector<std::string> first = words_in(stable_words(one));
+    const std::vector<std::string> second = words_in(stable_words(other));
+    if (first.size() != second.size()) return false;
+    std::set<std::pair<std::string, std::string>> changes;
+    for (std::size_t index = 0; index < first.size(); ++index) {
+        if (first[index] != second[index]) changes.emplace(first[index], second[index]);
+    }
+    return changes.size() <= 1;
+}
+
+/// A failure that has become an excuse is not fixed, so each excuse is turned off in turn.
+std::optional<std::string> excused_failure(const violation& stored, const replayed& result,
+                                           const isolation_options& isolation) {
+    const application& app = result.app.value();
+    std::set<excuse> tried;
+    for (const granted_excuse& each : result.outcome.report.excuses) {
+        if (each.id == excuse::uncertain_model && !result.outcome.trace_changed)
+            return "the trial is the stored one, but a command of the model is not checked";
+        if (!excuse_row_of(each.id).own_option.empty() || !tried.insert(each.id).second) continue;
+        const std::string name(to_text(each.id));
+        schedule strict = result.outcome.replayed;
+        std::string& refused = strict.application.parameters[std::string(no_excuse_parameter)];
+        if (refused == "none") refused.clear();
+        refused.append(refused.empty() ? "" : ",").append(name);
+        if (!settings_of(app, strict.application)) continue;
+        const outcome trial = run_warm(app, strict, isolation);
+        if (trial.verdict == verdict::violated && same_failure(trial.violation.value(), stored))
+            return "the failure still occurs, but now has the excuse " + name;
+    }
+    return std::nullopt;
 }
 
 /// Such a command may fail, and nothing shows whether it did in the stored trial. But after an edit
@@ -278,6 +317,10 @@ void judge_replay(const catalog& systems, const stored_schedule& input,
         reason = lost_features(*input.app, *input.finding, input.schedule);
     if (!reason && outcome.report.verdict == verdict::holds)
         reason = broken_admin_command(*input.app, *input.finding, outcome.report);
+    if (!reason && outcome.report.verdict == verdict::holds)
+        reason = excused_failure(input.finding->violation, result, isolation);
+    if (!reason && outcome.report.verdict == verdict::holds)
+        reason = foreign_file(*input.app, *input.finding, input.schedule, isolation);
     if (!reason) return;
     outcome.fit = replay_fit::stale;
     outcome.replayed = input.schedule;
@@ -306,6 +349,19 @@ replayed replay_skipping(const catalog& systems, stored_schedule input,
                          std::vector<violation> skipped) {
     return replay_finding(systems, input, isolation,
                           {.neighbours_max = neighbours_max, .skipped = std::move(skipped)});
+}
+
+bool is_reworded(const catalog& systems, stored_schedule input, const violation& present,
+                 const isolation_options& isolation) {
+    const violation stored = input.finding.value().violation;
+    // Without a fault, one schedule shows all bugs.
+    if (fault_count(input.schedule) == 0 || stored.property != present.property ||
+        stored.kind != present.kind || !stored.identity || !present.identity ||
+        !differ_in_one_name(stored.identity->text, present.identity->text))
+        return false;
+    const replayed nearby =
+        replay_finding(systems, input, isolation, {.judges_fix = false, .skipped = {present}});
+    return !fails_as_stored(nearby, input.finding.value());
 }
 
 counterexample_status status_of(const replayed& replayed) {

@@ -62,6 +62,11 @@ void judge_replay(const catalog&, const stored_schedule&, const assertion_counts
                                        std::optional<std::size_t> neighbours_max,
                                        std::vector<violation> skipped);
 
+/// Whether an edit has only changed the words of a failure, as by renaming a file or a variable:
+/// the stored one no longer occurs nearby. Requires: its very schedule now causes `present`.
+[[nodiscard]] bool is_reworded(const catalog&, stored_schedule, const violation& present,
+                               const isolation_options&);
+
 /// The status that a replay gives a counterexample.
 [[nodiscard]] counterexample_status status_of(const replayed&);
 

@@ -18,7 +18,7 @@ struct search_origin {
     std::optional<std::string> property{};  ///< the only one that was checked; see --property
     /// The parameters that the user has set. Nullopt: all of the schedule.
     std::optional<parameter_names> fixed_parameters{};
-    std::optional<fault_plan> plan{};             ///< only its kinds and sizes are stored
+    std::optional<fault_plan> plan{};
     assertion_counts assertions{};                ///< of the trials so far; see lost_checks.hpp
     std::map<std::string, std::string> inputs{};  ///< further ones, which only its source reads
 };
@@ -29,6 +29,8 @@ struct search_origin {
 
 /// Adds all but the assertions to the inputs of the counterexample.
 void store_origin(const search_origin&, counterexample&);
+/// Its replays then try only its neighbours; see search_afresh().
+void forget_plan(counterexample&);
 /// Inverts store_origin(). What is damaged or was not stored has its default.
 [[nodiscard]] search_origin origin_of(const counterexample&);
 

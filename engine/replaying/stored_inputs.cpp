@@ -36,6 +36,15 @@ std::map<std::string, std::string> surroundings_for(const application& app, cons
     return app.surroundings(*config);
 }
 
+std::string files_text(const input_files& files) {
+    std::vector<std::string> lines;
+    for (const auto& [path, digest] : files) {
+        // Directories differ in nothing that is recorded.
+        if (digest != "no regular file") lines.push_back(escaped(path) + "\t" + escaped(digest));
+    }
+    return joined(lines, "\n");
+}
+
 input_files stored_files(const counterexample& finding) {
     input_files files;
     std::istringstream lines(stored_input(finding, files_input));
@@ -146,9 +155,43 @@ std::optional<std::string> lost_features(const application& app, const counterex
     const auto processor = present.find(processor_input);
     if (processor == present.end()) return std::nullopt;
     const auto lost = features_only_in(stored_input(finding, processor_input), processor->second);
-    if (lost.empty() || !has_same_files(app, finding)) return std::nullopt;
-    return "no file has changed, but this processor lacks " + escaped(joined(lost)) +
+    if (lost.empty() || !finding.inputs.contains(files_input)) return std::nullopt;
+    // Another processor is another computer, whose system files differ too.
+    counterexample own = finding;
+    input_files files = stored_files(finding);
+    std::erase_if(files, [](const auto& it) { return is_system_file(it.first); });
+    own.inputs[files_input] = files_text(files);
+    if (!has_same_files(app, own)) return std::nullopt;
+    return "no file of the project has changed, but this processor lacks " + escaped(joined(lost)) +
            ", so the program may have run other code";
+}
+
+std::optional<std::string> foreign_file(const application& app, const counterexample& finding,
+                                        const schedule& input, const isolation_options& isolation) {
+    namespace fs = std::filesystem;
+    const auto is_outside = [](const std::string& path) {
+        return path.starts_with('/') || path.starts_with("../");
+    };
+    std::error_code ignored;
+    input_files own = stored_files(finding);
+    std::erase_if(own, [&](const auto& it) {
+        return is_outside(it.first) || !fs::is_regular_file(it.first, ignored);
+    });
+    if (own.empty()) return std::nullopt;
+    input_recorder recorder(".");
+    (void)run_warm(app, input, isolation);
+    const input_files used = recorder.take_new();
+    for (const auto& [path, digest] : used) {
+        if (!is_outside(path) || is_system_file(path) || !fs::is_regular_file(path, ignored))
+            continue;
+        for (std::size_t slash = 0; (slash = path.find('/', slash)) != std::string::npos;) {
+            const std::string name = path.substr(++slash);
+            if (own.contains(name) && !used.contains(name) && changed_input({{name, digest}}, "."))
+                return "the trial has used " + escaped(fs::weakly_canonical(path).string()) +
+                       ", and not the file " + escaped(name) + " of this checkout";
+        }
+    }
+    return std::nullopt;
 }
 
 std::string stored_input(const counterexample& finding, const char* name) {
@@ -164,12 +207,7 @@ void add_program_inputs(const application& app, counterexample& finding) try {
     if (trial.trace_hash != finding.trace_hash) return;
     finding.inputs[landmarks_input] =
         landmarks_of(app, with_packet_sites(app, finding.schedule, trial.trace), trial);
-    std::vector<std::string> lines;
-    for (const auto& [path, digest] : recorder.take_new()) {
-        // Directories differ in nothing that is recorded.
-        if (digest != "no regular file") lines.push_back(escaped(path) + "\t" + escaped(digest));
-    }
-    finding.inputs[files_input] = joined(lines, "\n");
+    finding.inputs[files_input] = files_text(recorder.take_new());
 } catch (const interrupted&) {
     return;
 }

@@ -47,10 +47,15 @@ void fix_date(const application&, schedule&);
 [[nodiscard]] std::vector<std::string> features_only_in(const std::string& one,
                                                         const std::string& other);
 
-/// Libraries select their code by the processor. So if that alone has changed and has lost
+/// Libraries select their code by the processor. So if the project is unchanged, and that has lost
 /// features, a replay that holds shows no fix. Returns the reason then.
 [[nodiscard]] std::optional<std::string> lost_features(const application&, const counterexample&,
                                                        const schedule&);
+
+/// An absolute path, or the file of another checkout, can make a replay run another copy of the
+/// project than that in the working directory. Returns the reason then.
+[[nodiscard]] std::optional<std::string> foreign_file(const application&, const counterexample&,
+                                                      const schedule&, const isolation_options&);
 
 /// Names the first file and the features of the processor that are not as they were stored.
 [[nodiscard]] std::vector<std::string> changed_inputs(const application&, const counterexample&,

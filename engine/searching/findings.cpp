@@ -50,15 +50,17 @@ const counterexample& findings::add(schedule input, const trial_report& report) 
     return found_.back();
 }
 
-const counterexample& findings::replace(schedule input, const trial_report& report) {
+const counterexample& findings::replace(schedule input, const trial_report& report,
+                                        const failure_needs& needs) {
     if (found_.empty()) return add(std::move(input), report);
     // Storing runs the trial again, which an unchanged finding does not need.
     if (input == last_input_ && report.trace_hash == found_.back().trace_hash) {
-        update_last();
+        update_last(needs);
         return found_.back();
     }
     last_input_ = input;
     counterexample smaller = entry_for(std::move(input), report);
+    store_needs(needs, smaller);
     const std::string before = std::exchange(found_.back(), std::move(smaller)).id;
     if (found_.back().id == before || !options_.save) return found_.back();
     // Add before removing, so that one entry survives if the process is killed.
@@ -69,9 +71,10 @@ const counterexample& findings::replace(schedule input, const trial_report& repo
 }
 
 /// A shrink that has changed nothing may still have seen the assertion of the finding hold.
-void findings::update_last() {
+void findings::update_last(const failure_needs& needs) {
     counterexample& last = found_.back();
     counterexample updated = last;
+    store_needs(needs, updated);
     store_assertion(application_, options_.origin.assertions, updated);
     if (updated == last) return;
     last = std::move(updated);

@@ -8,6 +8,7 @@
 #include <partita/corpus/corpus.hpp>
 #include <partita/schedules/search.hpp>
 
+#include <engine/replaying/failure_needs.hpp>
 #include <engine/replaying/search_origin.hpp>
 #include <engine/replaying/subject.hpp>
 #include <partita/workers/isolation.hpp>
@@ -40,7 +41,7 @@ class findings {
     /// Stores a violated schedule that was just run. Returns it as a counterexample.
     const counterexample& add(schedule, const trial_report&);
     /// Replaces the last finding with its shrunk form.
-    const counterexample& replace(schedule, const trial_report&);
+    const counterexample& replace(schedule, const trial_report&, const failure_needs&);
     /// Removes the last finding, also from the corpus unless it was already there.
     void withdraw();
 
@@ -59,7 +60,7 @@ class findings {
     [[nodiscard]] counterexample entry_for(schedule, const trial_report&) const;
     [[nodiscard]] bool is_minimal(const decision_set&);
     void compare(const failing_trial&, const schedule&, const outcome&);
-    void update_last();
+    void update_last(const failure_needs&);
     void store(const counterexample&);
     void remove(const std::string& id);
 

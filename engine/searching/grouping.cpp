@@ -25,13 +25,9 @@ std::vector<std::string> complaints_of(const violation& problem) {
 
 }  // namespace
 
-failure_cause symptom_of(const violation& problem) {
-    return {problem.property + ": " + problem.kind, {}, problem.identity};
-}
-
-bug_group* bug_with(std::span<bug_group> bugs, const failure_cause& cause) {
+bug_group* bug_with(std::span<bug_group> bugs, const failure_needs& needs) {
     const auto bug = std::ranges::find_if(
-        bugs, [&](const bug_group& it) { return is_explained_by(cause, it.cause); });
+        bugs, [&](const bug_group& it) { return is_same_bug(needs, it.needs); });
     return bug == bugs.end() ? nullptr : &*bug;
 }
 

@@ -15,7 +15,7 @@ namespace partita::engine {
 /// The failures of one cause.
 struct bug_group : reduced_failure {
     schedule generated{};  ///< the first of them, before it was reduced
-    failure_cause cause{};
+    failure_needs needs{};
     std::uint64_t failures = 1;
     std::string id{};  ///< of its counterexample; empty if it has none
     // Only a search that lists its faults knows these.
@@ -23,12 +23,8 @@ struct bug_group : reduced_failure {
     bool has_disk_error = false;
 };
 
-/// The cause of a failure whose faults do not tell bugs apart. A search that tries the mildest
-/// faults first has then seen the simplest form of each bug.
-[[nodiscard]] failure_cause symptom_of(const violation&);
-
-/// The first bug that explains a failure with this cause. Null if there is none.
-[[nodiscard]] bug_group* bug_with(std::span<bug_group>, const failure_cause&);
+/// The first bug of a failure with these needs. Null if there is none.
+[[nodiscard]] bug_group* bug_with(std::span<bug_group>, const failure_needs&);
 
 /// Returns for each failure the index of the first one with its cause.
 ///

@@ -19,6 +19,9 @@ runner::sink judged_runner::filtered(std::span<const trial_request> requests,
 }
 
 void judged_runner::count(const trial_request& request, const trial_report& report) {
+    // Starting a trial takes as long as this many events.
+    constexpr std::uint64_t work_per_trial = 200;
+    work_ += report.work + work_per_trial;
     count_assertions(assertions_, report);
     if (excuses_ != nullptr && !report.excuses.empty())
         excuses_->add_trial(report.excuses, with_named_events(describe(request), report));

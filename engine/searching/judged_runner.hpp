@@ -17,6 +17,9 @@ class judged_runner final : public filtering_runner {
                   excuse_counts* excuses = nullptr)
         : filtering_runner(next), app_(app), assertions_(assertions), excuses_(excuses) {}
 
+    /// Of all its trials so far.
+    [[nodiscard]] std::uint64_t work() const { return work_; }
+
    private:
     [[nodiscard]] sink filtered(std::span<const trial_request>, const sink& callback) override;
     void count(const trial_request&, const trial_report&);
@@ -24,6 +27,7 @@ class judged_runner final : public filtering_runner {
     const application& app_;
     assertion_counts& assertions_;
     excuse_counts* excuses_;
+    std::uint64_t work_ = 0;
 };
 
 }  // namespace partita::engine

@@ -152,7 +152,7 @@ void separate_bugs(reduction& state) {
             if (!has_part_of_errors(report, failure.report)) continue;
             const auto& is_known = state.options.is_known;
             if (!part || !is_known ||
-                !is_known(cause_of(state.app, {candidate, report.violation.value()})))
+                !is_known(needs_of(state.app, {candidate, report.violation.value()})))
                 part = {std::move(candidate), std::move(report), 0, false};
         }
         if (!part) return;

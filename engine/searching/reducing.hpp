@@ -3,9 +3,9 @@
 #include <functional>
 #include <optional>
 
+#include <engine/replaying/failure_needs.hpp>
 #include <engine/searching/power_loss.hpp>
 #include <engine/searching/sensitivity.hpp>
-#include <partita/trials/causes.hpp>
 #include <partita/trials/shrinking.hpp>
 
 namespace partita::engine {
@@ -14,7 +14,7 @@ struct reduction_options {
     failure_shrink_options shrink{};
     bool shrinks = true;  ///< otherwise the failure is only confirmed and measured
     /// Of two bugs in one trial, the result has one that is not known yet. May be empty.
-    std::function<bool(const failure_cause&)> is_known{};
+    std::function<bool(const failure_needs&)> is_known{};
 };
 
 struct reduced_failure {

@@ -42,6 +42,7 @@ class counting_runner final : public filtering_runner {
 search_facts facts_of(const search_result& result) {
     search_facts facts = result.facts;
     facts.is_nondeterministic = result.leak.has_value();
+    if (result.holds_on_base) ++facts.failures;
     for (const bug_group& each : result.bugs) {
         const trial_report& report = each.shrunk.report;
         if (report.verdict == verdict::violated) {
@@ -100,21 +101,8 @@ double search_loop::seconds() const { return seconds_since(start_) - result.shri
 
 // ---- failures ----
 
-/// Counts a failure under the first cause that explains it. Returns false if there is none.
-bool search_loop::count_if_explained(const failure_cause& cause, const schedule& failing) {
-    if (bug_group* const bug = bug_with(result.bugs, cause)) {
-        ++bug->failures;
-        return true;
-    }
-    return request.skipped != nullptr && request.skipped->explains(app(), cause) &&
-           result.excuses.grant(excuse::known_failure, failing);
-}
-
 bool search_loop::count_if_known(const schedule& failing, const trial_report& report) {
-    const failure_cause cause = cause_of(app(), {failing, report.violation.value()});
-    // A shrink can replace faults by milder ones, so a failure may be explained only after it.
-    const auto shrunk = shrunk_causes_.find(cause);
-    return count_if_explained(shrunk == shrunk_causes_.end() ? cause : shrunk->second, failing) ||
+    return earlier_.count_drawn(failing, report, trials_.work()) ||
            triage_.count_if_listed(failing, report);
 }
 
@@ -123,6 +111,8 @@ void search_loop::announce(const schedule& failing, const trial_report& report) 
 }
 
 void search_loop::publish(const schedule& failing, const trial_report& report) {
+    is_published_ = !earlier_.may_have(report.violation.value());
+    if (!is_published_) return;
     if (shrinks_ && request.on_failure) request.on_failure(failing, report);
     if (request.store != nullptr) (void)request.store->add(failing, report);
 }
@@ -146,59 +136,72 @@ bool search_loop::take_failure(const schedule& failing, const trial_report& repo
 }
 
 bug_group search_loop::reduced(const schedule& failing, shrink_outcome failure) {
-    const real_clock::time_point start = real_clock::now();
     const reduction_options options{
         .shrink = {.plan = request.plan,
                    .fixed_parameters = parameters_in(request.target.base.application),
                    .traced = traced_in(workers_)},
         .shrinks = shrinks_,
-        .is_known = [this](const failure_cause& it) {
+        .is_known = [this](const failure_needs& it) {
             return bug_with(result.bugs, it) != nullptr;
         }};
     counting_runner trials(trials_, request.on_shrink_trial);
-    bug_group bug{reduce_failure(app(), std::move(failure), trials, triage_.delays(), options),
-                  failing};
-    result.shrink_seconds += seconds_since(start);
-    return bug;
+    return {reduce_failure(app(), std::move(failure), trials, triage_.delays(), options), failing};
 }
 
-/// Returns whether the search continues. Requires: the store has the failure as its last finding.
-bool search_loop::add_bug(const failed_trial& found, shrink_outcome failure) {
-    const auto& [failing, report] = found;
-    bug_group bug = reduced(failing, std::move(failure));
-    const shrink_outcome& smallest = bug.shrunk;
+/// Gives the bug its needs, and counts it under an earlier one if it can.
+bool search_loop::is_new(const failed_trial& found, bug_group& bug, std::uint64_t earlier_work) {
+    const failing_schedule drawn{found.first, found.second.violation.value()};
+    const shrink_outcome& shrunk = bug.shrunk;
     // A failure that does not repeat has no violation.
-    bug.cause = cause_of(
-        app(), {smallest.smallest, smallest.report.violation.value_or(report.violation.value())});
-    bool is_new = true;
+    bug.needs =
+        needs_of(app(), {shrunk.smallest, shrunk.report.violation.value_or(drawn.violation)})
+            .without_windows();
     try {
-        is_new = !count_if_explained(bug.cause, smallest.smallest);
-        if (is_new && interruptions::came() == 0)
+        if (interruptions::came() != 0) throw interrupted{};
+        if (shrinks_ && shrunk.report.verdict == verdict::violated)
+            bug.needs = measured_needs(app(), shrunk.smallest, shrunk.report, trials_);
+        return !earlier_.count_shrunk(drawn, shrunk, bug.needs, trials_.work() - earlier_work);
+    } catch (const interrupted&) {
+        result.facts.is_interrupted = true;
+    }
+    if (earlier_.count_by_resemblance(drawn.schedule, drawn.violation)) return false;
+    if (request.base != nullptr) result.unmeasured = found;
+    return request.base == nullptr;
+}
+
+/// Returns whether the search continues.
+bool search_loop::add_bug(const failed_trial& found, shrink_outcome failure) {
+    const real_clock::time_point start = real_clock::now();
+    const std::uint64_t earlier_work = trials_.work();
+    bug_group bug = reduced(found.first, std::move(failure));
+    const shrink_outcome& smallest = bug.shrunk;
+    const bool is_bug = is_new(found, bug, earlier_work);
+    if (is_bug) result.shrink_seconds += seconds_since(start);
+    try {
+        if (is_bug && interruptions::came() == 0)
             result.leak =
                 find_nondeterminism(app(), smallest.smallest, smallest.report, request.isolation);
     } catch (const interrupted&) {
-        result.facts.is_interrupted = true;  // the failure counts without these checks
+        result.facts.is_interrupted = true;  // the failure counts without this check
     }
-
     if (findings* const store = request.store; store != nullptr) {
-        if (is_new && !result.leak && smallest.report.verdict == verdict::violated) {
-            bug.id = store->replace(smallest.smallest, smallest.report).id;
-        } else {
+        if (is_bug && !result.leak && smallest.report.verdict == verdict::violated) {
+            if (!is_published_) (void)store->add(smallest.smallest, smallest.report);
+            bug.id = store->replace(smallest.smallest, smallest.report, bug.needs).id;
+        } else if (is_published_) {
             store->withdraw();
         }
     }
-    if (!is_new) {
-        shrunk_causes_.emplace(cause_of(app(), {failing, *report.violation}), bug.cause);
-        return true;
-    }
+    if (!is_bug) return true;
     result.bugs.push_back(std::move(bug));
     return request.keeps_going && !result.leak;
 }
 
 void search_loop::take_simplest(bug_group bug) {
     const shrink_outcome& failure = bug.shrunk;
-    bug.cause = symptom_of(failure.report.violation.value());
-    if (bug_group* const same = bug_with(result.bugs, bug.cause)) {
+    // The source has tried the mildest faults first, so they do not tell its bugs apart.
+    bug.needs = {failure.report.violation.value()};
+    if (bug_group* const same = bug_with(result.bugs, bug.needs)) {
         same->failures += bug.failures;
         return;
     }
@@ -224,6 +227,14 @@ void search_loop::check_determinism() {
         bound_violation("determinism not checked", "no trial could be repeated in a new process");
 }
 
+void search_loop::try_inconclusive_on_base() {
+    const auto& first = result.first_inconclusive;
+    // A suite, which has no store, has no status for it. An exhaustive search keeps no schedule.
+    if (request.base != nullptr && request.store != nullptr && first &&
+        !first->first.application.name.empty() && facts_of(result).failures == 0)
+        result.holds_on_base = request.base->holds(first->first);
+}
+
 search_result search_loop::finish() && {
     workers_.set_deadline(real_clock::time_point::max());
     result.seconds = seconds();
@@ -239,6 +250,7 @@ search_result search_loop::finish() && {
     result.facts.is_interrupted = result.facts.is_interrupted || interruptions::came() != 0;
     try {
         check_determinism();
+        try_inconclusive_on_base();
     } catch (const interrupted&) {
         result.facts.is_interrupted = true;
     }

@@ -8,8 +8,10 @@
 #include <string>
 #include <vector>
 
+#include <engine/replaying/base_build.hpp>
 #include <engine/replaying/known_bugs.hpp>
 #include <engine/replaying/subject.hpp>
+#include <engine/searching/earlier_bugs.hpp>
 #include <engine/searching/findings.hpp>
 #include <engine/searching/grouping.hpp>
 #include <engine/searching/judged_runner.hpp>
@@ -28,7 +30,7 @@ struct search_request {
     const subject& target;
     fault_plan plan{};
     isolation_options isolation{};
-    /// Real time after which the search ends. Reducing a failure does not count.
+    /// Real time after which the search ends. Reducing a new failure does not count.
     std::optional<std::chrono::nanoseconds> budget{};
     /// How long after the budget a running trial is abandoned, which then interrupts the search.
     /// Nothing: after a short time, and the search has only used up its budget.
@@ -39,12 +41,15 @@ struct search_request {
     /// Whether a sample of the trials runs again in a twin, which takes up to a second more.
     /// Otherwise see isolation_options::repeats_first.
     bool uses_twin = true;
-    known_bugs* skipped = nullptr;  ///< their failures are only counted
-    findings* store = nullptr;      ///< gets each bug as soon as it is found
+    known_bugs* skipped = nullptr;     ///< their failures are only counted
+    const base_build* base = nullptr;  ///< the same for those that it has too
+    findings* store = nullptr;         ///< gets each bug as soon as it is found
     progress_function on_progress{};
     /// Called before a new failure is stored and shrunk, and then with the trials of its shrink.
     std::function<void(const schedule&, const trial_report&)> on_failure{};
     std::function<void(std::uint64_t)> on_shrink_trial{};
+
+    [[nodiscard]] bool skips_failures() const { return skipped != nullptr || base != nullptr; }
 };
 
 struct search_result {
@@ -63,6 +68,9 @@ struct search_result {
     std::optional<failed_trial> unmeasured{};
     /// What makes a search without a failure less than the user expects.
     std::vector<std::string> shortfalls{};
+    /// Those that were taken for known or old only because they resemble such a failure.
+    std::uint64_t unexamined_failures = 0;
+    bool holds_on_base = false;  ///< the first inconclusive trial does, so the change is to blame
     bool is_out_of_time = false;
     double seconds = 0;  ///< without the next
     double shrink_seconds = 0;
@@ -110,6 +118,10 @@ class search_loop {
     /// Counts the failure if it is one of a bug that was found or stored earlier, or repeats an
     /// excused one. Does not use the workers.
     [[nodiscard]] bool count_if_known(const schedule& failing, const trial_report&);
+    /// The same for a source that does not call take_failure().
+    [[nodiscard]] bool count_if_skipped(const schedule& failing, const trial_report& report) {
+        return earlier_.count_listed(failing, report);
+    }
     /// Stores a new failure at once, because the rest of its batch may be interrupted.
     void announce(const schedule& failing, const trial_report&);
     /// Examines, reduces, groups and confirms the announced failure. Returns whether the search
@@ -126,10 +138,11 @@ class search_loop {
 
    private:
     [[nodiscard]] const application& app() const { return request.target.app; }
-    [[nodiscard]] bool count_if_explained(const failure_cause&, const schedule&);
     void publish(const schedule& failing, const trial_report&);
     [[nodiscard]] bug_group reduced(const schedule& failing, shrink_outcome);
+    [[nodiscard]] bool is_new(const failed_trial&, bug_group&, std::uint64_t earlier_work);
     [[nodiscard]] bool add_bug(const failed_trial&, shrink_outcome);
+    void try_inconclusive_on_base();
     void check_determinism();
 
     process_runner workers_;
@@ -141,8 +154,8 @@ class search_loop {
     real_clock::time_point start_ = real_clock::now();
     real_clock::time_point budget_start_ = start_;
     real_clock::time_point early_end_ = real_clock::time_point::max();
-    /// What failures have shrunk to, if that was no new cause.
-    std::map<failure_cause, failure_cause> shrunk_causes_;
+    earlier_bugs earlier_{request, result};
+    bool is_published_ = false;  // the failure that is being taken
 };
 
 /// Decides which trials run: at random, all within a bound, or one for each state of a disk.

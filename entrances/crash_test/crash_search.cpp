@@ -370,8 +370,8 @@ class crash_search {
         if (!report.excuses.empty())
             loop_.result.excuses.add_trial(report.excuses, current.describe().schedule);
         if (report.verdict == verdict::holds) return;
-        if (loop_.request.skipped != nullptr && report.verdict == verdict::violated &&
-            loop_.count_if_known(current.describe().schedule, report))
+        if (loop_.request.skips_failures() && report.verdict == verdict::violated &&
+            loop_.count_if_skipped(current.describe().schedule, report))
             return;
         ++counts.failing;
         ++failing_;

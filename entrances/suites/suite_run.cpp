@@ -148,8 +148,7 @@ class suite_run {
             const test_search search = search_of(tests_[owner], isolation_);
             // The search of a group does not know the stored failures of its tests.
             if (tests_[index].is_whole_group && each.status <= test_status::flaky &&
-                search.is_known(each.schedule, each.report.violation.value()) &&
-                findings.excuses.grant(excuse::known_failure, each.schedule))
+                search.count_if_known(each.schedule, each.report, findings.excuses))
                 continue;
             records_[owner].add(result.failures.emplace_back(
                 keeper_.keep(std::move(each), search, progress_.seed)));

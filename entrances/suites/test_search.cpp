@@ -56,9 +56,9 @@ std::optional<test_failure> obstacle_in(const subject& target, const exploration
     }
     if (result.unmeasured) {
         const auto& [input, report] = *result.unmeasured;
-        return unsupported(
-            input, "a trial has failed, but the time ended before its least delay was known: " +
-                       report.violation.value().explanation);
+        return unsupported(input,
+                           "a trial has failed, but the time ended before it was examined: " +
+                               report.violation.value().explanation);
     }
     search_facts facts = facts_of(result);
     if (result.is_out_of_time || facts.is_interrupted) facts.lack.reset();
@@ -141,11 +141,24 @@ std::optional<known_bugs> test_search::skipped_bugs(const subject& target) const
     return known_bugs(context_.systems, present_entries(target), isolation_);
 }
 
-bool test_search::is_known(const schedule& failing, const violation& problem) const {
+bool test_search::count_if_old(const schedule& failing, const trial_report& report,
+                               excuse_counts& excuses) const {
+    if (context_.base == nullptr ||
+        !context_.base->has_failure(context_.subject_of(test_, {}), failing, report))
+        return false;
+    excuses.add(excused_trials{excuse::baseline, {"base"}, 1, failing});
+    return true;
+}
+
+bool test_search::count_if_known(const schedule& failing, const trial_report& report,
+                                 excuse_counts& excuses) const {
+    if (count_if_old(failing, report, excuses)) return true;
     if (!context_.skips_known || stored_.empty()) return false;
     const subject target = context_.subject_of(test_, {});
-    return skipped_bugs(target).value().explains(target.app,
-                                                 cause_of(target.app, {failing, problem}));
+    const failure_needs needs = needs_of(target.app, {failing, report.violation.value()});
+    return std::ranges::any_of(skipped_bugs(target).value().needs_with(needs.symptom),
+                               [&](const failure_needs& it) { return is_same_bug(needs, it); }) &&
+           excuses.grant(excuse::known_failure, failing);
 }
 
 bool test_search::can_pass(const subject& target, int seeds, test_findings& findings) const {
@@ -216,8 +229,8 @@ test_findings test_search::run_once(bool tries_other_seeds) const {
     const runner_report& reported = findings.reported;
     if (first.verdict == verdict::inconclusive) {
         findings.failures = {failure_with(test_status::unsupported, target.base, first)};
-    } else if (first.violation && is_known(target.base, *first.violation)) {
-        findings.is_skipped = findings.excuses.grant(excuse::known_failure, target.base);
+    } else if (first.violation && count_if_known(target.base, first, findings.excuses)) {
+        findings.is_skipped = true;
     } else if (first.verdict == verdict::violated && !test_.reported_name.empty() &&
                has_test(reported.passed) && !reported.failed.empty()) {
         findings.failures = {
@@ -292,6 +305,7 @@ void test_search::replay(test_findings& findings) const {
         if (context_.skips_known && !result.fails_differently &&
             findings.excuses.grant(excuse::known_failure, outcome.replayed))
             continue;
+        if (count_if_old(outcome.replayed, outcome.report, findings.excuses)) continue;
         test_failure& again = findings.failures.emplace_back(measured_again(target, outcome));
         if (again.status == test_status::sensitive)
             findings.excuses.grant(excuse::sensitive_to_time, again.schedule);
@@ -316,7 +330,8 @@ test_findings test_search::search(const test_search_limits& limits) const {
                           .budget = limits.budget,
                           .keeps_going = limits.keeps_going || test_.is_whole_program,
                           .uses_twin = false,
-                          .skipped = skipped ? &*skipped : nullptr},
+                          .skipped = skipped ? &*skipped : nullptr,
+                          .base = context_.base},
                          {.draws = {.seed = limits.seed, .trials_max = limits.trials_max}});
     const explore_outcome& outcome = result.outcome;
     test_findings findings{.trials = outcome.trials,

@@ -124,8 +124,8 @@ class test_search {
     /// Runs and judges it. `tries_other_seeds`: after a failure, to tell a flaky test from one that
     /// always fails.
     [[nodiscard]] test_findings run_once(bool tries_other_seeds) const;
-    /// Whether `--skip-known` applies to this failure of the test.
-    [[nodiscard]] bool is_known(const schedule&, const violation&) const;
+    /// Excuses a failure that the base has too, or that `--skip-known` passes over.
+    [[nodiscard]] bool count_if_known(const schedule&, const trial_report&, excuse_counts&) const;
     /// Whether the trial holds with one of this many other seeds.
     [[nodiscard]] bool can_pass(const subject&, int seeds, test_findings&) const;
     /// Replays the stored failures with the command that the test has now.
@@ -140,6 +140,7 @@ class test_search {
     [[nodiscard]] test_failure measured_again(const subject&, const replay_outcome&) const;
 
     [[nodiscard]] std::vector<stored_schedule> present_entries(const subject&) const;
+    [[nodiscard]] bool count_if_old(const schedule&, const trial_report&, excuse_counts&) const;
     [[nodiscard]] std::optional<known_bugs> skipped_bugs(const subject&) const;
 
     const suite_context& context_;

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include <engine/replaying/base_build.hpp>
 #include <engine/replaying/catalog.hpp>
 #include <engine/replaying/subject.hpp>
 #include <entrances/suites/lists/listed_test.hpp>
@@ -22,7 +23,8 @@ struct suite_context {
     std::function<fault_plan(const subject&)> plan_of;
     bool has_named_kinds = false;  ///< the user has chosen the faults
     std::string corpus_file{};
-    bool skips_known = false;  ///< the stored failures are only counted
+    bool skips_known = false;          ///< the stored failures are only counted
+    const base_build* base = nullptr;  ///< the same for those that it has too
 };
 
 /// The runner and the name, if the schedule is that of a test.

@@ -35,7 +35,7 @@ TEST(interruption, exhaust_reports_and_saves_its_findings) {
     const std::vector<pid_t> workers = search.children();
     search.signal(SIGINT);
     const auto done = search.end();
-    EXPECT_EQ(done.code, 4) << done;
+    EXPECT_EQ(done.code, 1) << done;
     EXPECT_TRUE(contains(done.out, "coverage   not all explored")) << done;
     EXPECT_TRUE(contains(done.out, "stopped: interrupted after ")) << done;
     EXPECT_TRUE(contains(done.out, "minimal counterexamples:\n")) << done;
@@ -55,7 +55,8 @@ TEST(interruption, every_search_reports_the_interruption) {
         ASSERT_TRUE(becomes_true([&] { return last_progress(search).contains("trials"); })) << line;
         search.signal(SIGTERM);
         const auto done = search.end();
-        EXPECT_EQ(done.code, 4) << line << done;
+        EXPECT_EQ(done.code, done.json().value("verdict", "") == "violated" ? 1 : 4)
+            << line << done;
         EXPECT_EQ(done.json()["interrupted"], true) << line << done;
     }
 }

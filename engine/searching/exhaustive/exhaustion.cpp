@@ -50,7 +50,8 @@ class skipping_runner final : public filtering_runner {
         return [this, requests, &callback](std::size_t index, const trial_report& report) {
             const bool is_skipped =
                 report.verdict == verdict::violated &&
-                loop_.count_if_known(with_named_events(describe(requests[index]), report), report);
+                loop_.count_if_skipped(with_named_events(describe(requests[index]), report),
+                                       report);
             callback(index, is_skipped ? without_failure(report) : report);
         };
     }
@@ -118,8 +119,8 @@ class exhaustive_source final : public trial_source {
         workers.set_deadline(loop.end_of_budget());
         runner& all = is_judged ? judged : plain;
         skipping_runner skipping(all, loop);
-        search_space_of(loop.request.target, loop.request.skipped != nullptr ? skipping : all,
-                        bounds, show, options_.stores_at_end ? failing_function{} : store);
+        search_space_of(loop.request.target, loop.request.skips_failures() ? skipping : all, bounds,
+                        show, options_.stores_at_end ? failing_function{} : store);
         workers.set_deadline(real_clock::time_point::max());
         if (options_.stores_at_end) std::ranges::for_each(counts.found.minimal_failing, store);
     }

@@ -200,6 +200,66 @@ class Programs(BaseCase):
             self.assertIn(reason, self.text("regress", *words, code=2))
 
 
+class Searches(BaseCase):
+    def change(self, code: int, *options: str) -> str:
+        return self.text("explore", "--trials=40", "--base=../base", *options, "--", "./shop",
+                         code=code)
+
+    def test_a_search_goes_on_past_an_old_race_to_a_new_one(self) -> None:
+        build("../base", RACE)
+        build(".", RACE, first="other += 5;")
+        self.assertIn("no new failure", self.change(0))
+        self.assertFalse(os.path.exists("partita.db"))
+        build(".", RACE, RACE)
+        self.assertIn("income == 2", self.change(1))
+
+    def test_a_renamed_variable_is_no_new_bug(self) -> None:
+        build("../base", RACE)
+        build(".", RACE.format("other"), checks=("other", "income"))
+        self.change(0)
+
+    def test_a_new_race_at_the_place_of_an_old_one_is_no_renaming(self) -> None:
+        build("../base", RACE)
+        build(".", RACE, first=RACE.format("other"), checks=("other", "visitors"))
+        self.assertIn("other == 2", self.change(1))
+
+    def test_a_trial_that_only_the_change_makes_inconclusive_blocks_it(self) -> None:
+        spin = "for (volatile int n = 0;;) n++;"
+        build("../base")
+        build(".", first=spin)
+        search = "explore", "--trials=1", "--watchdog=1s", "--base=../base", "--", "./shop"
+        self.assertIn("holds on the base", self.text(*search, code=1))
+        build("../base", first=spin)
+        self.text(*search, code=4)
+
+    def test_the_committed_counterexamples_are_replayed(self) -> None:
+        write("regressions/a.schedule", "partita schedule 1", 'app program command="sh other"')
+        for directory in ".", "../base":
+            build(directory)
+            write(f"{directory}/other", "true")
+        self.assertIn("1 fixed", self.change(0))
+        write("other", "false")
+        self.assertIn("NEW", self.change(1))
+        self.assertIn('"committed"', self.change(1, "--json"))
+
+    def test_a_crash_test_fails_only_if_a_milder_fault_does_harm(self) -> None:
+        write("../base/save", "seq 100 > next; mv next data")
+        for line, code in ("seq 100 > draft; mv draft data", 0), ("seq 100 > data", 1):
+            write("save", line)
+            self.text("crash-test", "--setup=seq 100 > data", "--check=grep -qx 100 data",
+                      "--set=disk=posix", "--base=../base", "--", "sh", "save", code=code)
+
+    def test_a_suite_fails_only_for_a_test_that_the_change_has_broken_or_added(self) -> None:
+        search = ("test", "--trials=2", "--list=ls tests", "--run=sh -c 'sh tests/$0 2>&-' {}",
+                  "--base=../base")
+        for directory in ".", "../base":
+            write(f"{directory}/tests/old", "exit 2")
+            write(f"{directory}/tests/good", "true")
+        self.assertIn("in the base too", self.text(*search))
+        write("tests/added", "exit 2")
+        self.text(*search, code=1)
+
+
 class Causes(BaseCase):
     """An illegal history has the same words, whichever bug has caused it."""
 
@@ -230,8 +290,8 @@ class Causes(BaseCase):
     def test_a_loss_on_another_kind_of_server_excuses_nothing(self) -> None:
         self.assertIn("reproduces, NEW", self.compare_losses("cache", "db", code=1))
 
-    def test_a_loss_on_another_replica_is_the_same_bug(self) -> None:
-        self.assertIn("as in the base", self.compare_losses("db1", "db2", code=0))
+    def test_a_loss_that_the_base_has_only_on_another_replica_is_new(self) -> None:
+        self.assertIn("reproduces, NEW", self.compare_losses("db1", "db2", code=1))
 
 
 class Secrets(BaseCase):
@@ -261,6 +321,9 @@ class Actors(BaseCase):
         for program, code in (BUGGY, 0), (FIXED, 1):
             shutil.copy(program, "../base/tickets")
             self.assertEqual(self.tickets("regress", "--base=../base").returncode, code)
+            for search in ("explore", "--seed=1", "--trials=50"), ("exhaust", "--omissions=1"):
+                result = self.tickets(*search, "tickets", "--base=../base", "--no-save")
+                self.assertEqual(result.returncode, code, result)
 
 
 class Gate(BaseCase):

@@ -1,0 +1,149 @@
+#include <engine/searching/earlier_bugs.hpp>
+
+#include <algorithm>
+
+#include <engine/searching/search.hpp>
+#include <partita/faults/kind.hpp>
+#include <partita/schedules/excuses.hpp>
+#include <partita/text/list.hpp>
+
+namespace partita::engine {
+
+namespace {
+
+/// Starting the program for a trial on the base takes as long as this many events.
+constexpr std::uint64_t base_start_work = 20'000;
+
+std::string key_of(const failure_needs& needs) {
+    const violation& symptom = needs.symptom;
+    const failure_identity identity = symptom.identity.value_or(failure_identity{});
+    return joined({symptom.property, symptom.kind, identity.text, identity.statements,
+                   identity.lines, faults_text(needs)},
+                  "\n");
+}
+
+/// Whether the shrunk failure could need less than the earlier bug, or miss its window.
+bool may_shrink_apart(const failure_needs& drawn, const failure_needs& earlier) {
+    const auto is_stall = [](const needed_fault& it) {
+        return it.kind == to_text(fault_kind::stall);
+    };
+    return !earlier.faults.empty() && !std::ranges::all_of(drawn.faults, is_stall);
+}
+
+}  // namespace
+
+std::vector<earlier_bugs::bug> earlier_bugs::bugs_with(const violation& problem) {
+    std::vector<bug> all;
+    all.reserve(result_.bugs.size() + in_base_.size());
+    for (std::size_t index = 0; index < result_.bugs.size(); ++index)
+        all.push_back({result_.bugs[index].needs, origin::search, index});
+    if (request_.skipped != nullptr) {
+        for (failure_needs& each : request_.skipped->needs_with(problem))
+            all.push_back({std::move(each), origin::corpus});
+    }
+    for (const failure_needs& each : in_base_) all.push_back({each, origin::base});
+    std::erase_if(all, [&](const bug& it) { return !same_failure(it.needs.symptom, problem); });
+    return all;
+}
+
+bool earlier_bugs::may_have(const violation& problem) {
+    return request_.base != nullptr || !bugs_with(problem).empty();
+}
+
+std::optional<earlier_bugs::bug> earlier_bugs::resembled_by(const failure_needs& drawn) {
+    const std::vector<bug> all = bugs_with(drawn.symptom);
+    for (const bool has_windows : {true, false}) {
+        for (const bug& each : all) {
+            if (is_same_bug(drawn, has_windows ? each.needs : each.needs.without_windows()))
+                return each;
+        }
+    }
+    // A shrink can replace faults by other kinds.
+    const auto entry = examined_.find(key_of(drawn.without_windows()));
+    return entry == examined_.end() ? std::nullopt : entry->second;
+}
+
+bool earlier_bugs::count(const bug& earlier, const schedule& failing) {
+    if (earlier.origin == origin::corpus)
+        return result_.excuses.grant(excuse::known_failure, failing);
+    if (earlier.origin == origin::base) {
+        result_.excuses.add(excused_trials{excuse::baseline, {"base"}, 1, failing});
+    } else {
+        ++result_.bugs.at(earlier.index).failures;
+    }
+    return true;
+}
+
+bool earlier_bugs::count_unexamined(const bug& earlier, const schedule& failing) {
+    if (earlier.origin != origin::search) ++result_.unexamined_failures;
+    return count(earlier, failing);
+}
+
+bool earlier_bugs::count_by_resemblance(const schedule& failing, const violation& problem) {
+    const std::optional<bug> earlier =
+        resembled_by(needs_of(request_.target.app, {failing, problem}));
+    return earlier && count_unexamined(*earlier, failing);
+}
+
+bool earlier_bugs::count_drawn(const schedule& failing, const trial_report& report,
+                               std::uint64_t work) {
+    constexpr std::uint64_t first_work = 2'000'000;  // lets a short search examine all failures
+    constexpr std::uint64_t own_bug_divisor = 16;    // the verdict is violated in any case
+    constexpr std::uint64_t other_window_factor = 3;
+    const violation& problem = report.violation.value();
+    const failure_needs needs = needs_of(request_.target.app, {failing, problem});
+    if (const std::optional<bug> earlier = resembled_by(needs)) {
+        const bool is_of_base = earlier->origin == origin::base;
+        if (!is_of_base && !may_shrink_apart(needs, earlier->needs))
+            return count(*earlier, failing);
+        std::uint64_t share = first_work + work - std::min(work, spent_work_);
+        if (earlier->origin == origin::search) share /= own_bug_divisor;
+        if (is_of_base || !is_same_bug(needs, earlier->needs)) share *= other_window_factor;
+        if (spent_work_ > share || (!is_of_base && !request_.shrinks))
+            return count_unexamined(*earlier, failing);
+    }
+    if (request_.base == nullptr || !request_.base->fails_equally(failing, problem)) return false;
+    spent_work_ += base_start_work;
+    const bug old{needs, origin::base};
+    examined_.emplace(key_of(needs.without_windows()), old);
+    return count(old, failing);
+}
+
+bool earlier_bugs::count_shrunk(const failing_schedule& drawn, const shrink_outcome& shrunk,
+                                const failure_needs& needs, std::uint64_t work) {
+    std::vector<bug> all = bugs_with(needs.symptom);
+    // Two bugs can have the same needs, so the base is asked each time.
+    std::erase_if(all, [&](const bug& it) {
+        return it.origin == origin::base || !is_same_bug(needs, it.needs);
+    });
+    if (all.empty()) {
+        if (request_.base == nullptr || shrunk.report.verdict != verdict::violated ||
+            !request_.base->has_failure(request_.target, shrunk.smallest, shrunk.report))
+            return false;
+        all.push_back({in_base_.emplace_back(needs), origin::base});
+        work += 2 * base_start_work;
+    }
+    spent_work_ += work;
+    examined_.emplace(key_of(needs_of(request_.target.app, drawn).without_windows()), all.front());
+    return count(all.front(), shrunk.smallest);
+}
+
+bool earlier_bugs::count_listed(const schedule& failing, const trial_report& report) {
+    const violation& problem = report.violation.value();
+    const failure_needs needs = needs_of(request_.target.app, {failing, problem});
+    // Such a source stores one counterexample for all windows of a symptom.
+    for (const bug& each : bugs_with(problem)) {
+        if (each.origin == origin::corpus && is_same_bug(needs, each.needs.without_windows()))
+            return count(each, failing);
+    }
+    const base_build* const base = request_.base;
+    if (base == nullptr) return false;
+    const auto [entry, is_first] = examined_.try_emplace(key_of(needs));
+    if (is_first && (base->fails_equally(failing, problem) ||
+                     base->has_failure(request_.target, failing, report)))
+        entry->second = bug{needs, origin::base};
+    const std::optional<bug>& old = entry->second;
+    return old && (is_first ? count(*old, failing) : count_unexamined(*old, failing));
+}
+
+}  // namespace partita::engine

@@ -1,0 +1,111 @@
+"""Verdicts next to a bug that is still open: `check_open_bugs.py PARTITA [TEST...]`."""
+import contextlib
+import os
+import pathlib
+import shutil
+import subprocess
+import unittest
+
+from cluster_case import ClusterCase, write
+
+# A set with a journal, which it folds into a table after every BATCH additions.
+STORE = r"""#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+char present[1 << 16];
+int main(void) {
+    int folder = open(".", O_RDONLY), journal = open("journal", O_RDWR | O_CREAT | O_APPEND, 0600);
+    int files[] = {open("table", O_RDONLY), journal}, added = 0, it;
+    fsync(folder);
+    for (int file = 0; file < 2 && !FORGETS; file++)
+        while (read(files[file], &it, sizeof it) == sizeof it) present[it] = 1;
+    for (char line[200]; fgets(line, sizeof line, stdin); fflush(stdout)) {
+        static int all[sizeof present];
+        int size = 0, adds = strstr(line, "\"add\"") != 0;
+        if (adds) present[it = atoi(strstr(line, "\"value\":") + 8)] = 1;
+        for (int value = 1; value < sizeof present; value++)
+            if (present[value]) all[size++] = value;
+        if (!adds) {
+            printf("{\"value\":[");
+            for (int index = 0; index < size; index++) printf(",%d" + !index, all[index]);
+            puts("]}");
+            continue;
+        }
+        write(journal, &it, sizeof it);
+        fsync(journal);
+        if (++added % BATCH == 0) {
+            if (HASTY) ftruncate(journal, 0);
+            int draft = creat("draft", 0600);
+            write(draft, all, size * sizeof it);
+            fsync(draft);
+            close(draft);
+            rename("draft", "table");
+            fsync(folder);
+            ftruncate(journal, 0);
+        }
+        puts("{}");
+    }
+}"""
+SEARCH = "explore", "a.cluster", "--trials=30", "--jobs=1"
+
+
+class StoreCase(ClusterCase):
+    def build(self, hasty=1, forgets=0, batch=3):
+        self.cluster("workload: set", "adapter db: ./store", "faults: kill")
+        subprocess.run(["cc", "-w", "-O1", f"-DHASTY={hasty}", f"-DFORGETS={forgets}",
+                        f"-DBATCH={batch}", write("store.c", STORE), "-o", "store"], check=True)
+
+    def setUp(self):
+        super().setUp()
+        os.mkdir("head")
+        os.chdir("head")
+        self.build()
+        self.text(*SEARCH, code=1)
+
+
+class Windows(StoreCase):
+    def test_a_loss_at_any_time_is_not_the_known_loss_in_a_window(self):
+        self.text(*SEARCH, "--skip-known", "--seed=2")
+        self.build(forgets=1)
+        self.text(*SEARCH, "--skip-known", code=1)
+
+    def test_a_gate_accepts_another_seed_but_not_another_window(self):
+        write("a.campaign", "explore a.cluster --seeds 2..4 --trials 30")
+        for forgets in 0, 1:
+            self.build(forgets=forgets)
+            self.text("campaign", "run", "a.campaign", code=1)
+            self.text("campaign", "gate", "a.db", "--baseline=partita.db", code=forgets)
+
+    def test_the_open_bug_of_the_base_excuses_only_itself(self):
+        shutil.copytree(".", "../base")
+        self.build(batch=2)
+        self.text(*SEARCH, "--base=../base")
+        self.build(forgets=1)
+        self.text(*SEARCH, "--base=../base", code=1)
+
+
+class Fixes(StoreCase):
+    def test_a_higher_threshold_is_no_fix(self):
+        self.build(batch=5)
+        self.assertIn("searched again", self.text("regress", "--neighbours=40", code=1))
+        self.build(hasty=0)
+        self.text("regress", "--neighbours=40")
+
+    def test_the_fix_of_another_checkout_is_none(self):
+        shutil.copytree(".", "../other")
+        self.build(hasty=0)
+        with contextlib.chdir("../other"):
+            self.assertIn("head/store, and not the file store", self.text(
+                "regress", "--corpus=../head/partita.db", "--neighbours=8", code=4))
+
+    def test_an_export_may_have_trailing_spaces(self):
+        self.text("corpus", "export", "--all", "--out=files")
+        file, = pathlib.Path("files").iterdir()
+        file.write_text(file.read_text().replace("\n", " \t\n"))
+        self.assertIn("exact, reproduces", self.text("regress", "--from=files", code=1))
+
+
+if __name__ == "__main__":
+    unittest.main()
