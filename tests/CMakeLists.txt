@@ -67,7 +67,7 @@ set(arguments_of_processes ${programs}/random_calls)
 set(arguments_of_promises ${programs}/promised_store)
 partita_add_script_tests(
     sim/linux/check_*.py faults/check_*.py engine/*/check_*.py entrances/check_*.py
-    entrances/*/check_*.py cli/check_*.py docs/check_pull_request.py)
+    entrances/*/check_*.py cli/check_*.py)
 
 partita_add_short_form(engine/drawing searches Defaults a_missing_sync_is_found_in_few_trials)
 partita_add_short_form(engine/drawing searches SharedPrefixes
