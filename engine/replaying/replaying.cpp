@@ -24,6 +24,7 @@
 #include <partita/text/program_failure.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/delays.hpp>
+#include <partita/trials/drawn_arguments.hpp>
 #include <partita/trials/neighbourhood.hpp>
 #include <partita/trials/one_property.hpp>
 #include <partita/trials/stalls.hpp>
@@ -257,6 +258,15 @@ std::optional<std::string> excused_failure(const violation& stored, const replay
     return std::nullopt;
 }
 
+/// A model passes over the commands that the system refuses, so a change that refuses all would hold.
+std::optional<std::string> idle_model(const application& app, const schedule& input,
+                                      const isolation_options& isolation) {
+    if (std::ranges::none_of(app.commands, is_model_command)) return std::nullopt;
+    const outcome trial = run_warm(app, {input.application, app.workload, {}}, isolation);
+    if (trial.verdict != verdict::inconclusive) return std::nullopt;
+    return trial.violation.value().explanation;
+}
+
 /// Such a command may fail, and nothing shows whether it did in the stored trial. But after an edit
 /// of the file, it may be broken, and then its step no longer does what the failure needs.
 std::optional<std::string> broken_admin_command(const application& app,
@@ -321,6 +331,8 @@ void judge_replay(const catalog& systems, const stored_schedule& input,
         reason = excused_failure(input.finding->violation, result, isolation);
     if (!reason && outcome.report.verdict == verdict::holds)
         reason = foreign_file(*input.app, *input.finding, input.schedule, isolation);
+    if (!reason && outcome.report.verdict == verdict::holds)
+        reason = idle_model(*input.app, input.schedule, isolation);
     if (!reason) return;
     outcome.fit = replay_fit::stale;
     outcome.replayed = input.schedule;

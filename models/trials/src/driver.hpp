@@ -5,6 +5,7 @@
 #include <list>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -16,6 +17,14 @@
 #include "prepared_schedule.hpp"
 
 namespace partita::detail {
+
+/// See driver::bound_retries().
+struct retry_watch {
+    std::size_t first_call = 0;  ///< in the history, after the last progress
+    std::size_t steps = 0;       ///< since then
+    bool has_ended_faults = false;
+    std::set<std::pair<std::string, std::string>> successes{};  ///< calls and their values
+};
 
 struct progress_command;
 
@@ -108,9 +117,7 @@ class driver final : private live_trial {
     bool has_run_epilogue_ = false;
     bool is_within_step_ = false;   // the steps of take() count as the current step of the schedule
     bool has_ended_steps_ = false;  // see steps_ended
-    // Of the current command of a model.
-    std::size_t first_call_ = 0;  // in the history
-    bool has_ended_faults_ = false;
+    std::optional<retry_watch> retries_;  // during a command of a model
     std::vector<open_command> background_;
     std::unique_ptr<model_session> model_;  // null before its first command
 };

@@ -71,25 +71,37 @@ bool driver::run_drawn(const prepared_command& written) try {
     return false;
 }
 
-/// A client that retries until it succeeds would keep the step that ends a fault from running.
+/// A client that retries until it succeeds would keep the step that ends a fault from running. Call
+/// before each step of a model's command. Only a success that is new for that command is progress.
 bool driver::bound_retries() {
-    constexpr std::size_t calls_min = 16;     // fewer may only have waited for long
-    constexpr std::size_t calls_max = 2'000;  // a call may take no time
-    const std::size_t calls = output.history.size() - first_call_;
-    if (!model_ || !is_within_step_ || calls < calls_min) return true;
-    const operation& last = output.history.back();
-    const duration time = last.responded - output.history[first_call_].invoked;
-    if (last.response.kind == response_kind::ok ||
-        (calls < calls_max && time <= schedule_.application->bounds.command_max))
+    constexpr std::size_t steps_min = 16;     // fewer may only have waited for long
+    constexpr std::size_t steps_max = 5'000;  // a call may take no time
+    if (!retries_ || !is_within_step_) return true;
+    retry_watch& watch = *retries_;
+    const partita::history& calls = output.history;
+    if (calls.size() <= watch.first_call) return true;
+    const operation& last = calls.back();
+    const bool is_success = last.response.kind == response_kind::ok;
+    if (is_success && watch.successes.emplace(to_text(last.command), last.response.value).second) {
+        watch.first_call = calls.size();
+        watch.steps = 0;
         return true;
-    if (!std::exchange(has_ended_faults_, true)) {
-        first_call_ = output.history.size();
+    }
+    // A command may watch a value on purpose, for any time.
+    const bool is_overdue = ++watch.steps >= steps_min && !is_success &&
+                            last.responded - calls[watch.first_call].invoked >
+                                schedule_.application->bounds.command_max;
+    if (!is_overdue && watch.steps < steps_max) return true;
+    if (!std::exchange(watch.has_ended_faults, true)) {
+        watch.first_call = calls.size();
+        watch.steps = 0;
         end_faults();
         return true;
     }
-    const std::string text = "a command of the model still retries '" + to_text(last.command) +
-                             "' long after all faults have ended";
-    if (const property* const duty = find_property(property::sort::responses)) {
+    const std::string text = "a command of the model keeps repeating '" + to_text(last.command) +
+                             "' after all faults have ended";
+    if (const property* const duty =
+            is_overdue ? find_property(property::sort::responses) : nullptr) {
         set_verdict(verdict::violated, {duty->name, "no response", text});
     } else {
         set_verdict(verdict::inconclusive, {"bounds", "command bound", text});
@@ -105,8 +117,7 @@ bool driver::run_model_command(const prepared_command& written) {
     if (!drawn) return true;
     output.drawn_arguments[step_] = drawn->written_arguments();
     bool is_certain = true;
-    first_call_ = output.history.size();
-    has_ended_faults_ = false;
+    retries_ = retry_watch{output.history.size()};
     is_within_step_ = true;
     try {
         is_certain = model_->run(*drawn);
@@ -118,7 +129,8 @@ bool driver::run_model_command(const prepared_command& written) {
         throw;
     }
     is_within_step_ = false;
-    if (has_ended_faults_ && control() != nullptr) control()->allow_deviations(true);
+    if (std::exchange(retries_, std::nullopt).value().has_ended_faults && control() != nullptr)
+        control()->allow_deviations(true);
     if (!disturbed_ && model_->is_idle_after(schedule_.application->commands_most))
         set_verdict(
             verdict::inconclusive,

@@ -186,6 +186,18 @@ TEST(state_models, end_the_faults_for_a_client_that_retries_and_then_give_up) {
               "command bound");
 }
 
+struct watch_sum : rc::state::Command<int, model_client> {
+    void run(const int&, model_client& nodes) const override {
+        while (nodes.call("n2", "add", 0).value != "1") nodes.wait(1ms);
+    }
+    void show(std::ostream& out) const override { out << "watch"; }
+};
+
+TEST(state_models, bound_a_client_that_polls_in_vain) {
+    EXPECT_EQ(run_lines(counter<watch_sum>(true), "\nmodel watch draw:0.0").violation.value().kind,
+              "command bound");
+}
+
 TEST(any_schedule, repeats_with_its_seed_and_shrinks_a_failure) {
     const application app = counter<add, look>(false);
     const rc::Gen<schedule> schedules = any_schedule(app);
