@@ -98,13 +98,14 @@ class base_checkout final : public base_build {
     }
 
     [[nodiscard]] bool has_failure(const subject& target, const schedule& input,
-                                   const trial_report& report) const override {
+                                   const trial_report& report,
+                                   const search_origin& origin) const override {
         replayed present;
         present.app = target.app;
         present.outcome.replayed = input;
         present.outcome.report = report;
         present.property = target.property;
-        return have_failures({{own_counterexample(present), present}}).front();
+        return have_failures({{own_counterexample(present, origin), present}}).front();
     }
 
     [[nodiscard]] std::vector<bool> have_failures(
@@ -127,11 +128,12 @@ class base_checkout final : public base_build {
     }
 
    private:
-    [[nodiscard]] static stored_schedule own_counterexample(const replayed& present) {
-        return as_stored(
-            counterexample_of(present.app.value(), present.outcome.replayed, present.outcome.report,
-                              "scenario", "", {.property = present.property}),
-            "a failure", {});
+    [[nodiscard]] static stored_schedule own_counterexample(const replayed& present,
+                                                            search_origin origin = {}) {
+        origin.property = present.property;
+        return as_stored(counterexample_of(present.app.value(), present.outcome.replayed,
+                                           present.outcome.report, "scenario", "", origin),
+                         "a failure", {});
     }
 
     [[nodiscard]] std::vector<replayed> replay_there(std::vector<stored_schedule> inputs) const {
@@ -162,10 +164,9 @@ class base_checkout final : public base_build {
     }
 
     /// A test that the base lacks fails there in each trial, perhaps with the same words.
-    [[nodiscard]] bool has_test(schedule input) const {
+    [[nodiscard]] bool has_test(const schedule& input) const {
         if (options_.tests.contains(test_of(input).value().second)) return true;
-        input.deviations.clear();
-        if (holds(input)) return true;
+        if (holds({input.application, input.steps, {}})) return true;
         const std::optional<fs::path> file = within_checkout(options_.corpus_file);
         return file && std::ranges::any_of(entries_in(paths_.base / *file), [&](const auto& it) {
                    return test_of(it.schedule) == test_of(input) &&
@@ -189,7 +190,8 @@ class base_checkout final : public base_build {
             const bool has_same_words =
                 is_same_bug(needs, old_needs) &&
                 stable_words(here.explanation) == stable_words(there.explanation);
-            return (has_same_words || fault_count(failing) != 0) && has_test(failing);
+            if (has_same_words) return has_test(failing);
+            return fault_count(failing) != 0 && holds({failing.application, failing.steps, {}});
         }
         if (is_same_bug(needs, old_needs)) return true;
         if (!input.finding || old.outcome.fit != replay_fit::exact ||

@@ -318,6 +318,7 @@ int exhaust(const session& invocation, exhaust_arguments args) {
     const trial_frame scope = frame_of(target, args.plan, workload_of(target));
     certificate_frame frame = frame_of(args, target, result, plan, scope);
     frame.expects_faults = expects_faults;
+    frame.has_stale_entry = args.committed.lack.has_value();
     if (args.json) {
         print_json(exhaust_report{result,
                                   common,

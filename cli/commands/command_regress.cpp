@@ -509,6 +509,11 @@ std::optional<int> check_change(const session& invocation, search_options& searc
     if (end.verdict != verdict::violated) return std::nullopt;
     if (search.json) print_json(committed_report{end.verdict, reports_of(invocation, all)});
     if (search.junit) write_result(*search.junit, junit_of(invocation, all, {}, search.corpus));
+    if (const auto first = std::ranges::find(all, exit_code::violated, entry_code);
+        search.html && first != all.end()) {
+        write_page(*search.html, diagnose(replayed_subject(invocation, first->input, first->replay,
+                                                           search.corpus, base.isolation)));
+    }
     return exit_code::violated;
 }
 

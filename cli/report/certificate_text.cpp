@@ -133,7 +133,8 @@ std::string passed_and_failed(const certificate& result) {
 }
 
 verdict verdict_of(const certificate& result, const certificate_frame& frame) {
-    return conclude(facts_of(result, frame.expects_faults)).verdict;
+    const verdict own = conclude(facts_of(result, frame.expects_faults)).verdict;
+    return own == verdict::holds && frame.has_stale_entry ? verdict::inconclusive : own;
 }
 
 std::uint64_t schedules_covered(const certificate& result, const certificate_frame& frame) {

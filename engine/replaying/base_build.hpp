@@ -1,5 +1,6 @@
 #pragma once
 
+#include <engine/replaying/search_origin.hpp>
 #include <engine/replaying/subject.hpp>
 #include <partita/schedules/trial.hpp>
 
@@ -16,8 +17,9 @@ class base_build {
     /// Whether all its faults act there, and the trial holds.
     [[nodiscard]] virtual bool holds(const schedule&) const = 0;
     /// Whether the schedule, or a close neighbour, fails alike there. It should have been shrunk.
-    [[nodiscard]] virtual bool has_failure(const subject&, const schedule&,
-                                           const trial_report&) const = 0;
+    /// If the origin has a plan and needs with a narrow window, a short search may look for those.
+    [[nodiscard]] virtual bool has_failure(const subject&, const schedule&, const trial_report&,
+                                           const search_origin&) const = 0;
 };
 
 }  // namespace partita::engine

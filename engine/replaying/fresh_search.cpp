@@ -4,6 +4,7 @@
 
 #include <engine/replaying/counterexamples.hpp>
 #include <engine/replaying/failure_needs.hpp>
+#include <engine/replaying/known_bugs.hpp>
 #include <engine/replaying/search_origin.hpp>
 #include <engine/replaying/stored_inputs.hpp>
 #include <partita/trials/explore.hpp>
@@ -23,6 +24,15 @@ bool reaches_its_faults(const application& app, const stored_schedule& input,
            (landmarks.empty() ||
             landmarks ==
                 landmarks_of(app, with_packet_sites(app, input.schedule, trial.trace), trial));
+}
+
+/// An edit can move a window, as by renaming its files, so only another entry shows another bug.
+bool may_have_moved(const stored_schedule& input, const failure_needs& found) {
+    const failure_needs stored = needs_of(input.finding.value());
+    return stored.has_narrow_window() && is_same_bug(found, stored.without_windows()) &&
+           std::ranges::none_of(entries_next_to(input), [&](const stored_schedule& it) {
+               return is_same_bug(found, needs_of(it.finding.value()));
+           });
 }
 
 }  // namespace
@@ -49,6 +59,7 @@ void search_afresh(const stored_schedule& input, const isolation_options& isolat
     const failure_needs stored = needs_of(finding);
     std::uint64_t work = 0;
     int shrinks = 0;
+    bool is_doubtful = false;
     std::optional<shrink_outcome> found;
     explore_options draws{.seed = 1, .trials_max = trials_max.value_or(usual_trials)};
     draws.on_trial = [&](const searched_trial& it) { work += it.report.work; };
@@ -65,6 +76,7 @@ void search_afresh(const stored_schedule& input, const isolation_options& isolat
         const failure_needs needs = measured_needs(app, shrunk.smallest, shrunk.report, trials);
         // A rarer failure than the stored one is another bug.
         if (is_same_bug(needs, stored) && is_same_bug(stored, needs)) found = std::move(shrunk);
+        is_doubtful = is_doubtful || (!found && may_have_moved(input, needs));
         return !found && ++shrinks < shrinks_max;
     };
     const explore_outcome search = explore(app, system, *plan, draws, trials);
@@ -77,6 +89,12 @@ void search_afresh(const stored_schedule& input, const isolation_options& isolat
             .report = std::move(found->report),
             .trials = result.outcome.trials + search.trials,
             .trace_changed = true};
+    } else if (is_doubtful) {
+        result.outcome.fit = replay_fit::stale;
+        result.outcome.report.verdict = verdict::inconclusive;
+        result.outcome.edits = {
+            "a new search finds this symptom with the same faults at another place; if that is "
+            "another bug, store it too"};
     } else if (shrinks != 0) {
         result.notices.emplace_back(
             "a new search finds the same symptom with other faults, which counts as another bug");

@@ -1,6 +1,7 @@
 #include <engine/replaying/replaying.hpp>
 
 #include <algorithm>
+#include <cctype>
 #include <set>
 
 #include <engine/replaying/counterexamples.hpp>
@@ -224,16 +225,50 @@ replayed replay_plain(const catalog& systems, stored_schedule& input,
     return result;
 }
 
-/// Whether replacing one word turns the first text into the second.
-bool differ_in_one_name(const std::string& one, const std::string& other) {
+/// The old and the new word, if replacing that turns the first text into the second. Both are empty
+/// for equal texts.
+std::optional<std::pair<std::string, std::string>> renaming_between(const std::string& one,
+                                                                    const std::string& other) {
     const std::vector<std::string> first = words_in(stable_words(one));
     const std::vector<std::string> second = words_in(stable_words(other));
-    if (first.size() != second.size()) return false;
-    std::set<std::pair<std::string, std::string>> changes;
+    if (first.size() != second.size()) return std::nullopt;
+    std::pair<std::string, std::string> change;
     for (std::size_t index = 0; index < first.size(); ++index) {
-        if (first[index] != second[index]) changes.emplace(first[index], second[index]);
+        const std::pair words(first[index], second[index]);
+        if (words.first == words.second) continue;
+        if (!change.first.empty() && change != words) return std::nullopt;
+        change = words;
     }
-    return changes.size() <= 1;
+    return change;
+}
+
+std::string with_word_replaced(std::string text, const std::string& word,
+                               const std::string& other) {
+    const auto is_in_name = [&](std::size_t it) {
+        return it < text.size() &&
+               (text[it] == '_' || std::isalpha(static_cast<unsigned char>(text[it])) != 0);
+    };
+    for (std::size_t start = text.find(word); start != text.npos; start = text.find(word, start)) {
+        const bool is_whole =
+            (start == 0 || !is_in_name(start - 1)) && !is_in_name(start + word.size());
+        if (is_whole) text.replace(start, word.size(), other);
+        start += is_whole ? other.size() : 1;
+    }
+    return text;
+}
+
+/// What the programs contained before the renaming: the assertion, the file's name, or the word.
+std::string text_before(const std::pair<std::string, std::string>& renaming,
+                        const violation& present) {
+    const program_failure failure = present.failure.value_or(program_failure{});
+    for (const reported_error& each : failure.errors) {
+        const std::string file = each.frames.empty() ? "" : each.frames.front().file;
+        for (const std::string& text : {each.assertion, file.substr(file.rfind('/') + 1)}) {
+            std::string old = with_word_replaced(text, renaming.second, renaming.first);
+            if (old != text) return old;
+        }
+    }
+    return renaming.first;
 }
 
 /// A failure that has become an excuse is not fixed, so each excuse is turned off in turn.
@@ -368,12 +403,18 @@ bool is_reworded(const catalog& systems, stored_schedule input, const violation&
     const violation stored = input.finding.value().violation;
     // Without a fault, one schedule shows all bugs.
     if (fault_count(input.schedule) == 0 || stored.property != present.property ||
-        stored.kind != present.kind || !stored.identity || !present.identity ||
-        !differ_in_one_name(stored.identity->text, present.identity->text))
+        stored.kind != present.kind || !stored.identity || !present.identity)
         return false;
+    const auto renaming = renaming_between(stored.identity->text, present.identity->text);
+    if (!renaming) return false;
     const replayed nearby =
         replay_finding(systems, input, isolation, {.judges_fix = false, .skipped = {present}});
-    return !fails_as_stored(nearby, input.finding.value());
+    if (!nearby.app || fails_as_stored(nearby, input.finding.value())) return false;
+    if (renaming->first.empty()) return true;
+    // If the old check is still there, the failure is that of another one.
+    const std::string old = text_before(*renaming, present);
+    return to_text(schedule{input.schedule.application, {}, {}}).find(old) == std::string::npos &&
+           !trial_files_contain(*nearby.app, input.schedule, old, isolation);
 }
 
 counterexample_status status_of(const replayed& replayed) {

@@ -117,8 +117,10 @@ bool earlier_bugs::count_shrunk(const failing_schedule& drawn, const shrink_outc
         return it.origin == origin::base || !is_same_bug(needs, it.needs);
     });
     if (all.empty()) {
+        search_origin source = origin_of(request_.target, request_.plan);
+        source.inputs[needs_input] = faults_text(needs);
         if (request_.base == nullptr || shrunk.report.verdict != verdict::violated ||
-            !request_.base->has_failure(request_.target, shrunk.smallest, shrunk.report))
+            !request_.base->has_failure(request_.target, shrunk.smallest, shrunk.report, source))
             return false;
         all.push_back({in_base_.emplace_back(needs), origin::base});
         work += 2 * base_start_work;
@@ -140,7 +142,7 @@ bool earlier_bugs::count_listed(const schedule& failing, const trial_report& rep
     if (base == nullptr) return false;
     const auto [entry, is_first] = examined_.try_emplace(key_of(needs));
     if (is_first && (base->fails_equally(failing, problem) ||
-                     base->has_failure(request_.target, failing, report)))
+                     base->has_failure(request_.target, failing, report, {})))
         entry->second = bug{needs, origin::base};
     const std::optional<bug>& old = entry->second;
     return old && (is_first ? count(*old, failing) : count_unexamined(*old, failing));

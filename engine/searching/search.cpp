@@ -231,8 +231,12 @@ void search_loop::try_inconclusive_on_base() {
     const auto& first = result.first_inconclusive;
     // A suite, which has no store, has no status for it. An exhaustive search keeps no schedule.
     if (request.base != nullptr && request.store != nullptr && first &&
-        !first->first.application.name.empty() && facts_of(result).failures == 0)
-        result.holds_on_base = request.base->holds(first->first);
+        !first->first.application.name.empty() && facts_of(result).failures == 0) {
+        // Only the end of the budget may have kept it from holding here too.
+        result.holds_on_base =
+            request.base->holds(first->first) &&
+            workers_.run_one({&first->first, {}, wanted::verdict}).verdict != verdict::holds;
+    }
 }
 
 search_result search_loop::finish() && {

@@ -223,6 +223,17 @@ class Searches(BaseCase):
         build(".", RACE, first=RACE.format("other"), checks=("other", "visitors"))
         self.assertIn("other == 2", self.change(1))
 
+    def test_a_race_that_breaks_another_assertion_is_no_renaming(self) -> None:
+        build("../base", RACE)
+        build(".", RACE.format("income"), "visitors++;")
+        self.assertIn("income == 2", self.change(1))
+
+    def test_a_test_that_always_fails_on_the_base_excuses_no_race(self) -> None:
+        build("../base", checks=("other",))
+        build(".", RACE)
+        self.text("test", "--trials=60", "--list=echo shop", "--run=./shop {}", "--base=../base",
+                  code=1)
+
     def test_a_trial_that_only_the_change_makes_inconclusive_blocks_it(self) -> None:
         spin = "for (volatile int n = 0;;) n++;"
         build("../base")
@@ -250,7 +261,7 @@ class Searches(BaseCase):
                       "--set=disk=posix", "--base=../base", "--", "sh", "save", code=code)
 
     def test_a_suite_fails_only_for_a_test_that_the_change_has_broken_or_added(self) -> None:
-        search = ("test", "--trials=2", "--list=ls tests", "--run=sh -c 'sh tests/$0 2>&-' {}",
+        search = ("test", "--once", "--list=ls tests", "--run=sh -c 'sh tests/$0 2>&-' {}",
                   "--base=../base")
         for directory in ".", "../base":
             write(f"{directory}/tests/old", "exit 2")
@@ -321,7 +332,7 @@ class Actors(BaseCase):
         for program, code in (BUGGY, 0), (FIXED, 1):
             shutil.copy(program, "../base/tickets")
             self.assertEqual(self.tickets("regress", "--base=../base").returncode, code)
-            for search in ("explore", "--seed=1", "--trials=50"), ("exhaust", "--omissions=1"):
+            for search in ("explore", "--seed=1", "--trials=50"), ("exhaust", "--kinds=all", "--deviations=1"):
                 result = self.tickets(*search, "tickets", "--base=../base", "--no-save")
                 self.assertEqual(result.returncode, code, result)
 

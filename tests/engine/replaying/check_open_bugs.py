@@ -14,19 +14,21 @@ STORE = r"""#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-char present[1 << 16];
+int all[1 << 16], size;
+void insert(int value) {
+    for (int index = 0; index < size; index++)
+        if (all[index] == value) return;
+    all[size++] = value;
+}
 int main(void) {
     int folder = open(".", O_RDONLY), journal = open("journal", O_RDWR | O_CREAT | O_APPEND, 0600);
     int files[] = {open("table", O_RDONLY), journal}, added = 0, it;
     fsync(folder);
     for (int file = 0; file < 2 && !FORGETS; file++)
-        while (read(files[file], &it, sizeof it) == sizeof it) present[it] = 1;
+        while (read(files[file], &it, sizeof it) == sizeof it) insert(it);
     for (char line[200]; fgets(line, sizeof line, stdin); fflush(stdout)) {
-        static int all[sizeof present];
-        int size = 0, adds = strstr(line, "\"add\"") != 0;
-        if (adds) present[it = atoi(strstr(line, "\"value\":") + 8)] = 1;
-        for (int value = 1; value < sizeof present; value++)
-            if (present[value]) all[size++] = value;
+        int adds = strstr(line, "\"add\"") != 0;
+        if (adds) insert(it = atoi(strstr(line, "\"value\":") + 8));
         if (!adds) {
             printf("{\"value\":[");
             for (int index = 0; index < size; index++) printf(",%d" + !index, all[index]);
