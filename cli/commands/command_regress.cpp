@@ -19,6 +19,7 @@
 #include <engine/replaying/files.hpp>
 #include <engine/replaying/replaying.hpp>
 #include <engine/wording/outcome_text.hpp>
+#include <partita/schedules/excuse_rules.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
@@ -383,6 +384,11 @@ void apply_settings(const session& invocation, const std::vector<std::string>& a
             if (resolve(invocation, loaded)) {
                 const auto present = settings_of(*loaded.app, loaded.schedule.application);
                 if (present && !present->has(name)) continue;
+                for (const auto& [other, value] : strictest_parameters) {
+                    if (present && present->has(other) && !loaded.app->host_names.empty() &&
+                        refuses_all_excuses(name, each.substr(sign + 1)))
+                        entry.input.schedule.application.parameters[other] = value;
+                }
             }
             entry.input.schedule.application.parameters[name] = each.substr(sign + 1);
             is_used = true;

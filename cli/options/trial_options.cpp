@@ -18,6 +18,7 @@
 #include <engine/replaying/site_check.hpp>
 #include <engine/replaying/stored_inputs.hpp>
 #include <engine/wording/outcome_text.hpp>
+#include <partita/schedules/excuse_rules.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/trials/delays.hpp>
 
@@ -49,6 +50,20 @@ std::vector<setting> settings_in(const trial_options& options) {
             throw failure("--set " + each + ": expected NAME=VALUE");
         }
         all.push_back({"--set", each, each.substr(0, sign), each.substr(sign + 1)});
+    }
+    return all;
+}
+
+/// Adds what `no-excuse=all` implies. A later option overrides that.
+std::vector<setting> settings_for(const application& app, const trial_options& options) {
+    std::vector<setting> all;
+    for (const setting& each : settings_in(options)) {
+        all.push_back(each);
+        if (!refuses_all_excuses(each.name, each.value) || app.host_names.empty()) continue;
+        for (const auto& [name, value] : strictest_parameters) {
+            if (settings_of(app, {app.name, {{name, value}}}))
+                all.push_back({each.flag, each.argument, name, value});
+        }
     }
     return all;
 }
@@ -226,13 +241,13 @@ subject subject_of(const session& invocation, const trial_options& options) {
     }
     application unchecked = app;  // check_settings needs all parameters together
     unchecked.check_settings = nullptr;
-    for (const setting& each : settings_in(options))
-        apply(unchecked, each, target.base.application);
+    const std::vector<setting> flags = settings_for(unchecked, options);
+    for (const setting& each : flags) apply(unchecked, each, target.base.application);
     if (!read)
         target.base.steps = undisturbed(target.app, target.base.application.parameters).steps;
     target.replaces_workload = add_lines(options, target.base, target.story);
     target.base = with_node_ids(app.host_names, std::move(target.base));
-    normalise(unchecked, settings_in(options), target.base.application);
+    normalise(unchecked, flags, target.base.application);
     value_or_throw(check_schedule(target.app, target.base));
     value_or_throw(options.lines.empty() ? check_nodes(target.app, target.base)
                                          : check_input(target.app, target.base));

@@ -9,6 +9,7 @@
 #include <cli/why/page.hpp>
 #include <engine/replaying/application_files.hpp>
 #include <engine/replaying/files.hpp>
+#include <partita/schedules/excuse_rules.hpp>
 #include <partita/text/hash.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/trials/host_names.hpp>
@@ -98,6 +99,7 @@ std::string excuses_text(const session& invocation, const excuse_counts& counts,
     std::vector<excuse_report> reports = excuse_reports(counts);
     for (std::size_t index = 0; index < reports.size(); ++index) {
         if (options.no_save || result == verdict::violated) break;
+        if (is_routine_help(counts.entries[index].id)) continue;
         reports[index].replay =
             saved_replay(invocation, counts.entries[index], options.corpus, target);
     }

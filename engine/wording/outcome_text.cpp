@@ -14,6 +14,7 @@
 #include <partita/trials/printed_history.hpp>
 
 #include <engine/wording/failure.hpp>
+#include <partita/schedules/excuse_rules.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
@@ -194,6 +195,22 @@ std::vector<std::string> operation_lines(const keyed<keyed<std::uint64_t>>& func
 
 namespace {
 
+constexpr std::string_view excuse_indent = "           ";  // that of fields()
+
+/// The lines below the sentence.
+std::string excuse_details(const excuse_report& report) {
+    constexpr std::size_t shown_max = 20;
+    std::string text;
+    const auto add = [&](const std::string& line) { text.append(excuse_indent).append(line); };
+    if (report.replay) add("replay: " + *report.replay);
+    if (!report.messages) return text;
+    const std::span<const std::string> messages = *report.messages;
+    for (const std::string& each : messages.first(std::min(messages.size(), shown_max)))
+        add("message: " + legible(each) + "\n");
+    if (messages.size() > shown_max) add("and other messages, which --json has\n");
+    return text;
+}
+
 /// Two commands grant the excuse `baseline`, each with its own option, which is the subject.
 std::string option_of(const excused_trials& entry) {
     for (const std::string each : {"base", "baseline"}) {
@@ -207,8 +224,13 @@ std::string option_of(const excused_trials& entry) {
 
 std::vector<excuse_report> excuse_reports(const excuse_counts& counts) {
     std::vector<excuse_report> reports;
-    for (const excused_trials& each : counts.entries)
-        reports.push_back({to_text(each.id), sentence_of(each), each.trials, option_of(each)});
+    for (const excused_trials& each : counts.entries) {
+        reports.push_back({.name = to_text(each.id),
+                           .sentence = sentence_of(each),
+                           .trials = each.trials,
+                           .option = option_of(each),
+                           .messages = only_if(each.id == excuse::test_failure, each.subjects)});
+    }
     return reports;
 }
 
@@ -219,16 +241,25 @@ std::optional<std::vector<excuse_report>> excuses_in(const trial_report& report)
 }
 
 std::string format_excuses(const std::vector<excuse_report>& all, bool has_counts) {
-    constexpr std::string_view indent = "           ";  // that of fields()
-    std::string text;
+    using rule_text = std::pair<std::string_view, std::string>;
+    std::vector<rule_text> rules;
+    std::vector<std::string> help;
     for (const excuse_report& each : all) {
+        const excuse id = parse_excuse(each.name).value();
         const std::string count = has_counts ? " in " + counted(each.trials, "trial") : "";
         // The line is not wrapped, so that it can be searched for and its option copied.
-        text += padded("excused", indent.size()) + legible(each.sentence) + count + " (" +
-                each.option + ")\n";
-        if (each.replay) text.append(indent).append("replay: ").append(*each.replay);
+        const std::string line = legible(each.sentence) + count + " (" + each.option + ")";
+        if (is_routine_help(id)) {
+            help.push_back(line);
+            continue;
+        }
+        auto rule = std::ranges::find(rules, rule_name_of(id), &rule_text::first);
+        if (rule == rules.end()) rule = rules.emplace(rule, rule_name_of(id), "");
+        rule->second += padded(rule->second.empty() ? "excused" : "", excuse_indent.size()) + line +
+                        "\n" + excuse_details(each);
     }
-    return text;
+    return joined_names(rules, &rule_text::second, "") +
+           (help.empty() ? "" : padded("helped", excuse_indent.size()) + joined(help, "; ") + "\n");
 }
 
 std::string format_trial(const application& app, const outcome& result, const schedule& input,

@@ -77,8 +77,9 @@ struct excuse_report {
     std::string option;  ///< that turns it off
     std::optional<std::string>
         replay{};  ///< a command for one of the trials; ends with a line break
+    std::optional<std::vector<std::string>> messages{};  ///< with which tests have failed
 };
-PARTITA_MESSAGE(excuse_report, name, sentence, trials, option, replay)
+PARTITA_MESSAGE(excuse_report, name, sentence, trials, option, replay, messages)
 
 /// Without replays.
 [[nodiscard]] std::vector<excuse_report> excuse_reports(const excuse_counts&);

@@ -4,7 +4,9 @@
 #include <array>
 #include <cstddef>
 
+#include <partita/schedules/excuse_rules.hpp>
 #include <partita/text/list.hpp>
+#include <partita/text/program_failure.hpp>
 
 namespace partita {
 namespace {
@@ -120,6 +122,31 @@ constexpr bool has_order_of_enumerators() {
 static_assert(has_order_of_enumerators());
 static_assert(all_excuses.size() <= 64, "refused_excuses has one bit for each");
 
+/// The excuses from `first` to `last` are cases of the rule.
+struct rule_cases {
+    std::string_view rule;
+    excuse first;
+    excuse last = first;
+};
+constexpr std::array merged_rules{
+    rule_cases{"disk-error", excuse::disk_exit, excuse::disk_refusal},
+    rule_cases{"expected-exit", excuse::child_loss, excuse::policy_exit},
+    rule_cases{"expected-exit", excuse::finished_service},
+    rule_cases{"expected-exit", excuse::command_exit},
+    rule_cases{"expected-exit", excuse::leaving_exit},
+    rule_cases{"adapter", excuse::adapter_exit, excuse::adapter_restart},
+    rule_cases{"final-call", excuse::final_refusal, excuse::silent_server},
+    rule_cases{"final-call", excuse::unproven_call},
+    rule_cases{"test-data", excuse::single_use, excuse::leftovers},
+    rule_cases{"test-data", excuse::test_alone},
+    rule_cases{"common-call", excuse::untimed_query, excuse::poller},
+    rule_cases{"simulation", excuse::gap, excuse::real_time},
+    rule_cases{"simulation", excuse::survey},
+    rule_cases{"undecided-trial", excuse::drawn_wait, excuse::cut_trial},
+    rule_cases{"undecided-trial", excuse::setup_fault, excuse::overlap},
+    rule_cases{"neighbour", excuse::known_neighbour, excuse::overlapping_neighbour},
+};
+
 constexpr std::string_view subject_mark = "{}";
 
 /// Creates it if need be.
@@ -131,7 +158,20 @@ excused_trials& entry_for(std::vector<excused_trials>& entries, excuse id, const
 
 constexpr std::size_t named_subjects_max = 4;
 
+/// Messages that differ only in their values are one. The order of the calls has no effect.
+void add_test_message(std::vector<std::string>& messages, const std::string& message) {
+    const std::string words = stable_words(message);
+    const auto place = std::ranges::lower_bound(messages, words, {}, stable_words);
+    if (place != messages.end() && stable_words(*place) == words) {
+        *place = std::min(*place, message);
+        return;
+    }
+    messages.insert(place, message);
+    messages.resize(std::min(messages.size(), test_messages_max));
+}
+
 void add_subject(excused_trials& entry, const std::string& subject) {
+    if (entry.id == excuse::test_failure) return add_test_message(entry.subjects, subject);
     constexpr std::size_t subjects_max = named_subjects_max + 1;  // which shows that there are more
     std::vector<std::string>& subjects = entry.subjects;
     const auto place = std::ranges::lower_bound(subjects, subject);
@@ -147,6 +187,25 @@ std::span<const excuse_row> excuse_table() { return all_excuses; }
 const excuse_row& excuse_row_of(excuse id) { return all_excuses.at(static_cast<std::size_t>(id)); }
 
 std::string_view to_text(excuse id) { return excuse_row_of(id).name; }
+
+std::string_view rule_name_of(excuse id) {
+    for (const rule_cases& each : merged_rules) {
+        if (each.first <= id && id <= each.last) return each.rule;
+    }
+    return to_text(id);
+}
+
+bool refuses_all_excuses(std::string_view name, std::string_view value) {
+    // No other name refuses this excuse.
+    return name == no_excuse_parameter &&
+           refused_excuses::parse(value).value_or(refused_excuses{}).contains(excuse::first_start);
+}
+
+bool is_routine_help(excuse id) {
+    constexpr std::array routine{excuse::setup_sync, excuse::operator_restart, excuse::first_id,
+                                 excuse::clock_offset, excuse::serial_commands};
+    return std::ranges::count(routine, id) != 0;
+}
 
 result<excuse> parse_excuse(std::string_view name) {
     std::vector<std::string> names;
@@ -168,15 +227,21 @@ result<refused_excuses> refused_excuses::parse(std::string_view value) {
     if (value == "none") return refused;
     for (std::size_t start = 0; start <= value.size();) {
         const std::size_t end = std::min(value.find(',', start), value.size());
-        const result<excuse> id = parse_excuse(value.substr(start, end - start));
-        if (!id) return tl::unexpected(id.error());
-        if (!excuse_row_of(*id).own_option.empty()) {
-            return fail(error_code::bad_input,
-                        "the excuse " + std::string(to_text(*id)) +
-                            " has an option of its own: " + option_against(*id));
-        }
-        refused.bits_ |= bit_of(*id);
+        const std::string_view name = value.substr(start, end - start);
         start = end + 1;
+        const bool is_all = name == all_excuses_name;
+        std::uint64_t bits = is_all ? bit_of(excuse::first_start) : 0;
+        for (const excuse_row& each : all_excuses) {
+            const bool is_named = each.name == name || rule_name_of(each.id) == name;
+            if (is_named && !each.own_option.empty()) {
+                return fail(error_code::bad_input,
+                            "the excuse " + std::string(name) +
+                                " has an option of its own: " + option_against(each.id));
+            }
+            if (is_named || (is_all && each.own_option.empty())) bits |= bit_of(each.id);
+        }
+        if (bits == 0) return tl::unexpected(parse_excuse(name).error());
+        refused.bits_ |= bits;
     }
     return refused;
 }

@@ -75,6 +75,10 @@ class Stores(ExcuseCase):
         self.assertIn("SIGABRT", self.text(*search, "--set=disk-exits=fail", "--keep-going",
                                            "--no-shrink", code=1))
 
+    def test_refusing_all_excuses_includes_those_with_an_option_of_their_own(self):
+        self.assertIn("SIGABRT", self.text("explore", self.store("abort"), "--trials=60",
+                                           "--kinds=disk", "--set=no-excuse=all", code=1))
+
     def test_a_double_free_is_no_orderly_exit(self):
         self.assertIn("double free",
                       self.text("explore", self.store("double-free"), "--trials=100", code=1))
