@@ -248,7 +248,10 @@ result<void> apply_note(layout_builder& builder, const cluster_line& line) {
 
 result<void> apply_forbid(layout_builder& builder, const cluster_line& line) {
     return line_pattern::parse(joined(line.words, " ")).map([&](const line_pattern& it) {
-        for (cluster_host& host : builder.hosts_of(line)) host.forbidden_lines.push_back(it);
+        for (cluster_host& host : builder.hosts_of(line)) {
+            host.forbidden_lines.push_back(it);
+            if (!line.name.empty()) host.forbidden_messages.push_back(it);
+        }
     });
 }
 

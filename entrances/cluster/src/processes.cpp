@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <set>
 
 #include <partita/applications/program_nodes.hpp>
 #include <partita/compose/compose.hpp>
@@ -258,6 +259,8 @@ void add_template(application& app, const test_template& tests) {
 /// The tests start by themselves, so a trial needs no step.
 void add_tests(application& app, const cluster_layout& cluster) {
     app.has_tests = true;
+    for (std::string& each : watched_lines(cluster))
+        app.occurrences.push_back({std::move(each), "this line matches a call"});
     if (!cluster.stepped_client()) app.workload.clear();
     app.parameters.push_back({std::string(single_use_parameter), "none",
                               "the tests that do not pass twice; a trial adds them itself"});
@@ -270,9 +273,13 @@ void add_tests(application& app, const cluster_layout& cluster) {
         const auto amendment = others(log, parameters);
         return amendment ? amendment : amend_tests(log);
     };
+    std::set<std::string> machines;  // whose names stand for tests that have none
+    for (const node_id each : cluster.test_nodes()) machines.insert(cluster.name_of(each));
     const application parts =
-        define_application(app.name).tells<test_run_end>([](const test_run_end& it) {
-            return it.failed_tests.empty() ? "passes" : "fails: " + joined(it.failed_tests);
+        define_application(app.name).tells<test_run_end>([machines](const test_run_end& it) {
+            if (it.failed_tests.empty()) return std::string("passes");
+            const std::string names = joined(it.failed_tests);
+            return machines.contains(names) ? "fails" : "fails: " + names;
         });
     app.told.push_back(parts.told.front());
 }

@@ -134,9 +134,10 @@ std::optional<finding> check_recovery(const evidence& facts) {
 }
 
 std::optional<finding> check_calls(const evidence& facts) {
-    return first_finding<call_violation>(facts.trace, [](const auto&, const call_violation& note) {
-        return finding{note.kind, note.explanation};
-    });
+    return first_finding<call_violation>(
+        facts.trace, [&](const auto& event, const call_violation& note) {
+            return finding{note.kind, description_of(facts.trace, event, note.explanation)};
+        });
 }
 
 std::optional<finding> check_outages(const name_map& hosts, const evidence& facts) {

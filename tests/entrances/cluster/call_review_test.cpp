@@ -42,18 +42,40 @@ class call_review_test : public testing::Test {
         }
     }
 
+    void store(const std::string& file, bool is_synced) {
+        logged_change change{.node = node_id("n2"),
+                             .position = log_.next(now_).position,
+                             .time = now_,
+                             .file = file};
+        change.content = appends_ ? change.position : 1;
+        log_.changes.push_back(change);
+        change.position = log_.next(now_).position;
+        change.is_sync = true;
+        if (is_synced) log_.changes.push_back(change);
+    }
+
+    /// A request of the run without faults.
+    void charge_calmly(int count) {
+        calm_position_ = log_.last_position + 1;
+        const std::size_t request = begin_request();
+        for (int item = 0; item < count; ++item) charge(true, false);
+        answer(request);
+    }
+
     /// `back` accepts the call, and stores something.
     void charge(bool is_synced, bool is_reply_lost) {
         const std::size_t call = begin_call("n1", "n2", "POST /charges");
-        log_.changes.push_back({node_id("n2"), log_.next(now_).position, false});
-        if (is_synced) log_.changes.push_back({node_id("n2"), log_.next(now_).position, true});
+        for (const std::string& each : files_) store(each, is_synced);
         log_.calls[call].is_accepted = true;
         answer(call, is_reply_lost);
         now_ += 1s;
     }
 
     [[nodiscard]] call_review review(poller_rule pollers = poller_rule::exempt) const {
-        return review_calls(log_, {.first_position = 1, .now = now_, .bound = 10min}, pollers);
+        return review_calls(
+            log_,
+            {.first_position = 1, .now = now_, .bound = 10min, .calm_position = calm_position_},
+            pollers);
     }
     [[nodiscard]] std::vector<call_mistake> mistakes() const {
         std::vector<call_mistake> all;
@@ -63,6 +85,9 @@ class call_review_test : public testing::Test {
 
     call_log log_;
     time_point now_{};
+    std::vector<std::string> files_{"charges"};
+    bool appends_ = true;
+    std::optional<std::uint64_t> calm_position_;
 };
 
 TEST_F(call_review_test, a_few_attempts_with_pauses_are_no_mistake) {
@@ -124,6 +149,48 @@ TEST_F(call_review_test, a_second_effect_needs_two_synced_changes) {
     charge(true, true);
     charge(true, false);
     EXPECT_EQ(mistakes(), std::vector{synced_twice});
+}
+
+TEST_F(call_review_test, the_same_bytes_at_the_same_place_are_no_second_effect) {
+    appends_ = false;
+    begin_request();
+    charge(true, true);
+    charge(true, false);
+    EXPECT_TRUE(mistakes().empty());
+}
+
+TEST_F(call_review_test, a_write_that_was_due_anyway_is_only_listed) {
+    for (int beat = 0; beat < 3; ++beat, now_ += 1s) store("charges", true);
+    begin_request();
+    charge(true, true);
+    charge(true, false);
+    EXPECT_EQ(mistakes(), std::vector{written_twice});
+}
+
+TEST_F(call_review_test, a_repetition_that_stores_less_than_usual_is_only_listed) {
+    const std::size_t request = begin_request();
+    files_ = {"journal", "charges"};
+    charge(true, true);
+    files_.pop_back();
+    charge(true, false);
+    answer(request);
+    charge_calmly(1);
+    EXPECT_EQ(mistakes(), std::vector{synced_twice});
+    files_.emplace_back("charges");
+    charge_calmly(1);
+    EXPECT_EQ(mistakes(), std::vector{written_twice});
+}
+
+TEST_F(call_review_test, the_run_without_faults_tells_retries_from_the_items_of_a_list) {
+    const std::size_t request = begin_request();
+    fail_attempts(6, 0s);
+    answer(request, true);
+    for (logged_call& each : log_.calls) each.content = each.begin.position;
+    charge_calmly(1);
+    EXPECT_EQ(mistakes(), std::vector{tight_loop});
+    for (logged_call& each : log_.calls) each.content = 0;
+    charge_calmly(6);
+    EXPECT_TRUE(mistakes().empty());
 }
 
 TEST_F(call_review_test, a_change_without_a_sync_may_be_a_log) {

@@ -145,11 +145,32 @@ class Checks(ShopCase):
             text = self.text("run", cluster, f"--with=reject {CALL} with 503 for 5s", code=code)
             self.assertEqual("no-excuse=leftovers" in text, code == 0)
 
-    def test_a_retry_with_another_body_is_listed(self):
+    def test_a_retry_with_another_body_stores_more_than_without_faults(self):
         cluster = self.shop("none")
         write("front.py", FRONT.replace("time.time() // 1000", "time.time()"))
-        self.assertIn("repeated-change",
-                      self.text("run", cluster, f"--with=override {CALL} with 500"))
+        self.assertIn("twice, in the file `charges`", self.search(cluster, code=1))
+
+    def test_why_shows_both_writes_of_a_second_effect(self):
+        entry, = self.report("explore", self.shop("twice"), code=1)["counterexamples"]
+        self.assertEqual(self.text("why", entry, code=1).count("write charges #"), 2)
+
+    def test_a_message_of_the_tests_is_listed_and_can_be_forbidden(self):
+        fault = f"--with=reject {CALL} with 503 for 5s"
+        self.assertIn("message: curl: (22) The requested URL returned error: 502",
+                      self.text("run", self.shop("none", "forbid: error: 502"), fault))
+        self.assertIn("forbidden line",
+                      self.search(self.shop("none", "forbid tests: error: 502"), code=1))
+
+    def test_a_line_that_matches_no_call_is_named(self):
+        lines = [f"allow: effect-twice from front to back 'POST /{it}'" for it in ("x", "charges")]
+        text = self.text("explore", self.shop("twice", *lines), "--trials=4")
+        self.assertEqual(re.findall("sometimes `(.*?)`: NEVER", text), lines[:1])
+        self.assertIn(f"`{lines[0]}` does not match", self.search(self.shop("twice", lines[0]), 1))
+
+    def test_a_service_that_accepts_new_work_and_calls_no_more_has_not_recovered(self):
+        cluster = self.shop("stuck", tests="sh -c 'curl -si -d $(date +%s) front/orders | grep OK'")
+        write("front.py", FRONT.replace("502", "202"))
+        self.assertIn("passes after a restart of front", self.search(cluster, code=1))
 
     def test_a_fallback_behind_the_retries_is_tried(self):
         cluster = self.shop("none", "node spare: python3 back.py")

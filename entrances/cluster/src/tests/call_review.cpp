@@ -7,15 +7,14 @@
 #include <string_view>
 #include <tuple>
 
+#include "stored_changes.hpp"
+#include "usual_calls.hpp"
+
 namespace partita::detail {
 namespace {
 
 /// From an error to the next attempt, the reply and a handshake take three latencies of 1 ms.
 constexpr std::chrono::milliseconds pause_min(5);
-/// Libraries commonly make up to four attempts at once, for a stale connection or another server.
-constexpr std::size_t tight_attempts_min = 5;
-/// Programs choose lower bounds, and each further attempt costs real time.
-constexpr std::size_t endless_attempts_min = 120;
 constexpr std::size_t slow_attempts_min = 3;
 /// For this long, a request whose client has left is watched for its next attempt.
 constexpr std::chrono::seconds attempt_pause_max(30);
@@ -26,30 +25,6 @@ bool is_open_at(const logged_call& request, std::uint64_t position) {
 
 bool hangs(const logged_call& call) { return call.fault == proxy_fault::hang && !call.end; }
 
-struct stored_change {
-    node_id node;
-    bool is_synced = false;
-};
-
-/// What the callee has stored while it handled the call, itself or through further calls.
-std::optional<stored_change> change_during(const call_log& log, std::size_t index) {
-    const logged_call& call = log.calls[index];
-    const std::uint64_t end = call.handled.value().position;
-    std::set<node_id> nodes{call.callee};
-    for (++index; index < log.calls.size() && log.calls[index].begin.position < end; ++index) {
-        if (nodes.contains(log.calls[index].caller)) nodes.insert(log.calls[index].callee);
-    }
-    std::set<node_id> writers;
-    for (auto it = std::ranges::upper_bound(log.changes, call.begin.position, {},
-                                            &logged_change::position);
-         it != log.changes.end() && it->position < end; ++it) {
-        if (!nodes.contains(it->node)) continue;
-        if (it->is_sync && writers.contains(it->node)) return stored_change{it->node, true};
-        if (!it->is_sync) writers.insert(it->node);
-    }
-    return writers.empty() ? std::nullopt : std::optional(stored_change{*writers.begin()});
-}
-
 /// Equal calls within one request, each of which follows the failure of the one before.
 struct attempt_chain {
     std::size_t request = 0;
@@ -59,7 +34,8 @@ struct attempt_chain {
     std::size_t quick_attempts = 1;  ///< the last ones, without a pause between them
     /// The most requests that were open at once. Each may have made one of the attempts.
     std::size_t rivals = 1;
-    std::optional<stored_change> change{};  ///< by an earlier attempt that was accepted
+    std::optional<stored_change> change{};       ///< by an earlier attempt that was accepted
+    std::optional<std::size_t> changing_call{};  ///< that attempt
 };
 
 class call_reviewer {
@@ -76,6 +52,10 @@ class call_reviewer {
                 note_background(log_.calls[index]);
         }
         for (std::size_t index = 0; index < log_.calls.size(); ++index) {
+            if (!requests[index].empty() && !background_.contains(key_of(log_.calls[index])))
+                usual_.add(index, requests[index].back(), requests[index].size() > 1);
+        }
+        for (std::size_t index = 0; index < log_.calls.size(); ++index) {
             if (requests[index].empty()) continue;
             if (!background_.contains(key_of(log_.calls[index]))) {
                 add_attempt(index, requests[index]);
@@ -84,6 +64,12 @@ class call_reviewer {
             }
         }
         judge_open_requests();
+        for (call_finding& each : usual_.findings()) {
+            const logged_call& call = log_.calls[each.call];
+            judged_.insert(each.request);
+            if (!reported_.contains({each.mistake, each.request, call.callee, call.name}))
+                review_.findings.push_back(std::move(each));
+        }
         review_.is_waiting =
             std::ranges::any_of(awaited_, [this](std::size_t it) { return !judged_.contains(it); });
         return std::move(review_);
@@ -151,9 +137,7 @@ class call_reviewer {
             chains_.push_back({.request = requests.back(), .first = index, .last = index});
         } else {
             attempt_chain& chain = chains_[entry->second];
-            const bool is_quick =
-                call.begin.time - log_.calls[chain.last].end.value().time < pause_min &&
-                log_.calls[chain.last].fault != proxy_fault::hang;
+            const bool is_quick = follows_at_once(call, log_.calls[chain.last]);
             chain.quick_attempts = is_quick ? chain.quick_attempts + 1 : 1;
             chain.rivals = std::max(chain.rivals, requests.size());
             chain.last = index;
@@ -187,7 +171,7 @@ class call_reviewer {
         if (lost != lost_effects_.end() && lost->second != call.content) {
             attempt_chain both = chain;
             ++both.attempts;
-            add_finding(call_mistake::written_twice, both, change->node);
+            add_finding(call_mistake::written_twice, both, change);
         }
         if (call.has_failed) lost_effects_[key] = call.content;
     }
@@ -201,26 +185,33 @@ class call_reviewer {
     }
 
     void add_finding(call_mistake found, const attempt_chain& chain,
-                     std::optional<node_id> changed_node = {}) {
+                     const std::optional<stored_change>& change = {}) {
         const logged_call& call = log_.calls[chain.last];
         const auto [entry, is_new] = reported_.try_emplace(
             {found, chain.request, call.callee, call.name}, review_.findings.size());
         if (is_new) review_.findings.emplace_back();
-        review_.findings[entry->second] = {.mistake = found,
-                                           .call = chain.last,
-                                           .request = chain.request,
-                                           .attempts = chain.attempts,
-                                           .changed_node = changed_node};
+        review_.findings[entry->second] = {
+            .mistake = found,
+            .call = chain.last,
+            .request = chain.request,
+            .attempts = chain.attempts,
+            .changed_node = change ? std::optional(change->node) : std::nullopt,
+            .changed_file = change ? change->file : ""};
     }
 
     void judge_pace(const attempt_chain& chain) {
         // A client of a database repeats a query at once when it has a new connection.
         if (log_.calls[chain.last].protocol != request_protocol::http) return;
-        const bool is_tight = chain.quick_attempts / chain.rivals >= tight_attempts_min;
-        if (is_tight || chain.attempts / chain.rivals >= endless_attempts_min) {
+        // A request that ends may make equal calls on purpose.
+        const logged_call& request = log_.calls[chain.request];
+        if (times_.is_preliminary && request.handled && !request.is_abandoned) return;
+        const std::size_t usual =
+            chain.rivals * std::max<std::size_t>(usual_.count_for(chain.last, chain.request), 1);
+        const bool is_tight = chain.quick_attempts / usual >= tight_attempts_min;
+        if (is_tight || chain.attempts / usual >= endless_attempts_min) {
             add_finding(is_tight ? call_mistake::tight_loop : call_mistake::endless_retries, chain);
             judged_.insert(chain.request);
-        } else if (chain.quick_attempts > chain.rivals) {
+        } else if (chain.quick_attempts > usual) {
             add_finding(call_mistake::quick_retry, chain);
         }
     }
@@ -228,7 +219,8 @@ class call_reviewer {
     void judge_effect(attempt_chain& chain, const std::vector<std::size_t>& requests) {
         const logged_call& call = log_.calls[chain.last];
         if (!call.is_accepted || (!call.has_failed && !chain.change)) return;
-        const std::optional<stored_change> change = change_during(log_, chain.last);
+        const std::optional<stored_change> change =
+            change_during(log_, chain.last, chain.changing_call);
         if (!change) return;
         const logged_call& own = log_.calls[chain.request];
         const auto is_twin = [&](std::size_t it) {
@@ -236,12 +228,20 @@ class call_reviewer {
                    log_.calls[it].content == own.content;
         };
         if (chain.change && std::ranges::none_of(requests, is_twin)) {
-            add_finding(change->is_synced && chain.change->is_synced ? call_mistake::synced_twice
-                                                                     : call_mistake::written_twice,
-                        chain, change->node);
+            // A callee that knows the repetition may still log it, but then stores less than usual.
+            const bool stores_less =
+                change->files < chain.change->files &&
+                (times_.is_preliminary || change->files < usual_.files_for(chain.last));
+            add_finding(change->files != 0 && chain.change->files != 0 && !stores_less
+                            ? call_mistake::synced_twice
+                            : call_mistake::written_twice,
+                        chain, change);
         }
         // While the callee is still at work, a change of this attempt could count for the next.
-        if (call.end && call.handled.value().position < call.end->position) chain.change = change;
+        if (call.end && call.handled.value().position < call.end->position) {
+            chain.change = change;
+            chain.changing_call = chain.last;
+        }
     }
 
     /// Whether the client has left, and the service still waits or makes further attempts.
@@ -308,6 +308,7 @@ class call_reviewer {
 
     const call_log& log_;
     review_times times_;
+    usual_calls usual_{log_, times_.calm_position};
     std::map<node_id, std::vector<std::size_t>> open_requests_;  // by callee, oldest first
     std::map<node_id, std::size_t> last_abandoned_;              // requests, by callee
     std::map<call_key, std::size_t> abandoned_attempts_;  // the request whose call keeps failing
@@ -325,6 +326,12 @@ class call_reviewer {
 };
 
 }  // namespace
+
+bool follows_at_once(const logged_call& call, const logged_call& previous) {
+    return previous.has_failed && previous.fault != proxy_fault::hang &&
+           previous.end.value().position < call.begin.position &&
+           call.begin.time - previous.end.value().time < pause_min;
+}
 
 call_review review_calls(const call_log& log, const review_times& times, poller_rule pollers) {
     const auto is_disturbed = [](const logged_call& it) { return it.has_failed || it.fault; };

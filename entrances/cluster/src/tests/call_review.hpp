@@ -12,6 +12,14 @@
 /// a call, so a call belongs to the newest request that its caller has not answered yet.
 namespace partita::detail {
 
+/// Libraries commonly make up to four attempts at once, for a stale connection or another server.
+inline constexpr std::size_t tight_attempts_min = 5;
+/// Programs choose lower bounds, and each further attempt costs real time.
+inline constexpr std::size_t endless_attempts_min = 120;
+
+/// Whether the previous call has failed, and this one follows that without a pause.
+[[nodiscard]] bool follows_at_once(const logged_call&, const logged_call& previous);
+
 enum class call_mistake : std::uint8_t {
     no_timeout,       ///< the request waits for a call that hangs
     client_timeout,   ///< after a fault, the request has ended only when its client left
@@ -29,6 +37,7 @@ struct call_finding {
     std::size_t request = 0;  ///< the same
     std::size_t attempts = 1;
     std::optional<node_id> changed_node{};
+    std::string changed_file{};
     bool operator==(const call_finding&) const = default;
 };
 
@@ -45,6 +54,9 @@ struct review_times {
     std::uint64_t first_position = 0;  ///< earlier requests are those of the set-up
     time_point now{};
     duration bound{0};  ///< a request that is open for this long never ends
+    /// Whether another review will follow the run without faults. What that may clear is only listed.
+    bool is_preliminary = false;
+    std::optional<std::uint64_t> calm_position{};  ///< where that run has begun, if it has passed
 };
 
 enum class poller_rule : std::uint8_t { exempt, judged };

@@ -22,6 +22,7 @@ struct allowed_call {
     node_id caller{};
     node_id callee{};
     std::string name{};
+    std::string line{};  ///< for messages
     bool operator==(const allowed_call&) const = default;
 };
 

@@ -106,6 +106,20 @@ class first_run {
         }
     }
 
+    /// Only the numbers of attempts and of effects can look different now.
+    bool judge_again(const later_positions& runs) {
+        using enum call_mistake;
+        std::optional<call_review> review = review_of_calls({.calm_position = runs.passing});
+        if (!review) return true;
+        constexpr std::array counted_mistakes{tight_loop, quick_retry, endless_retries,
+                                              synced_twice};
+        std::erase_if(review->findings, [&](const call_finding& it) {
+            return std::ranges::count(counted_mistakes, it.mistake) == 0 ||
+                   shared_.calls->calls[it.call].begin.position >= runs.first;
+        });
+        return judge(review->findings);
+    }
+
    private:
     [[nodiscard]] duration pause_max() const { return is_waiting_ ? 8s : 1s; }
 
@@ -170,22 +184,36 @@ class first_run {
         return machine == nullptr || machine->incarnation() != 1;
     }
 
-    bool judge_calls() {
+    /// Nothing if there are no calls to judge.
+    std::optional<call_review> review_of_calls(review_times times) {
         const std::optional<std::uint64_t> first =
             shared_.calls ? first_call_position() : std::nullopt;
-        if (!first || !control_.has_property(calls_property)) return true;
+        if (!first || !control_.has_property(calls_property)) return std::nullopt;
         const call_log& log = *shared_.calls;
-        const review_times times{*first, control_.now(), bound_};
+        times.first_position = *first;
+        times.now = control_.now();
+        times.bound = bound_;
         call_review review = review_calls(log, times);
         if (review.polled_call &&
             !shared_.excuses.grant(excuse::poller,
                                    call_text(cluster_, log.calls[*review.polled_call])))
             review = review_calls(log, times, poller_rule::judged);
+        return review;
+    }
+
+    bool judge_calls() {
+        const std::optional<call_review> review = review_of_calls({.is_preliminary = true});
+        if (!review) return true;
         // New requests may keep meeting a fault that lasts.
         const time_point deadline = later(later(std::max(faults_end_, start_), bound_), 1min);
-        is_waiting_ = review.is_waiting && control_.now() < deadline;
-        if (!std::exchange(is_hung_, is_waiting_ && review.is_hung)) hung_since_ = control_.now();
-        for (const call_finding& each : review.findings) {
+        is_waiting_ = review->is_waiting && control_.now() < deadline;
+        if (!std::exchange(is_hung_, is_waiting_ && review->is_hung)) hung_since_ = control_.now();
+        return judge(review->findings);
+    }
+
+    bool judge(const std::vector<call_finding>& findings) {
+        const call_log& log = *shared_.calls;
+        for (const call_finding& each : findings) {
             const logged_call call = log.calls[each.call];
             call_verdict verdict = verdict_on(each, log, cluster_, bound_);
             // A power loss may have undone the first change, for example a rename.
@@ -199,11 +227,15 @@ class first_run {
             // All calls to one service usually share a client, and so its timeout.
             const std::string link =
                 cluster_.name_of(call.caller) + " to " + cluster_.name_of(call.callee);
-            note_test_failure(
-                trial_, cluster_,
-                call_violation{verdict.kind,
-                               verdict.explanation + allow_hint(cluster_, verdict.check, call)},
-                verdict.check == call_check::no_timeout ? link : subject);
+            const std::string hint = allow_hint(cluster_, verdict.check, call);
+            const std::string file =
+                each.changed_file.empty() ? "" : ", in the file `" + each.changed_file + "`";
+            note_test_failure(trial_, cluster_,
+                              call_violation{verdict.kind, verdict.explanation + hint},
+                              verdict.check == call_check::no_timeout ? link : subject,
+                              (verdict.explanation + file)
+                                  .append(hint)
+                                  .append(missed_lines(cluster_, verdict.check, call)));
             return false;
         }
         return true;
@@ -221,8 +253,10 @@ class first_run {
                                 "the tests must pass without a fault, but " + each.description,
                                 false});
             }
-            if (!shared_.excuses.grant(excuse::test_failure, cluster_.name_of(each.node)))
-                return give_up({"test fails during a fault", each.description});
+            for (const std::string& message : each.messages) {
+                if (!shared_.excuses.grant(excuse::test_failure, message))
+                    return give_up({"test fails during a fault", each.description});
+            }
         }
         if (trial_.is_disturbed() || (shared_.calls && first_call_position())) return true;
         return give_up({"tests reach no service",
@@ -260,12 +294,22 @@ bool finish_first_tests(live_trial& trial, const cluster_layout& cluster, durati
     return first_run(trial, cluster, bound).run();
 }
 
+bool judge_first_calls(live_trial& trial, const cluster_layout& cluster, duration bound,
+                       const later_positions& runs) {
+    return !trial.is_disturbed() || first_run(trial, cluster, bound).judge_again(runs);
+}
+
 std::vector<test_run> runs_since(const trace& log, std::size_t events) {
     std::vector<test_run> runs;
     for (const traced_event& each : log.events()) {
         if (each.id.value <= events) continue;
-        if (const auto end = note_in<test_run_end>(log, each))
-            runs.push_back({each.node, *end, description_of(log, each, end->description)});
+        const auto end = note_in<test_run_end>(log, each);
+        if (!end) continue;
+        test_run& run = runs.emplace_back(
+            test_run{each.node, *end, description_of(log, each, end->description)});
+        if (const program_failure* const failure = log.failure_at(each))
+            run.messages = test_messages_of(*failure);
+        if (run.messages.empty()) run.messages = {run.description};
     }
     return runs;
 }

@@ -71,7 +71,10 @@ class later_runs {
                                runs_since(trial.trace(), 0),
                                [](const test_run& it) { return !it.end.failed_tests.empty(); })) {}
 
-    bool run() {
+    bool run() { return recovers() && judge_first_calls(trial_, cluster_, bound_, positions_); }
+
+   private:
+    bool recovers() {
         if (!control_.has_property("recovers") || shared_.parameters->is("recovers", "off"))
             return true;
         const std::optional<logged_call> cause = faulted_call();
@@ -89,7 +92,7 @@ class later_runs {
         // A run that has met errors has interrupted its tests too.
         if (!has_sent_changes() || (!was_interrupted_ && (failure->has_errors || !had_errors)))
             return blame(*failure, cause, "");
-        // A service that nothing calls cannot keep the data of a test.
+        // The data of a test does not explain a worker that has stopped.
         const std::vector<node_id> suspects = failure->has_errors ? services(false) : workers;
         if (suspects.empty()) return excuse_leftovers(*failure, cause);
         if (!restart(suspects)) return false;
@@ -100,7 +103,10 @@ class later_runs {
                      ". It passes after a restart of " + joined_names(suspects, name_of));
     }
 
-   private:
+    [[nodiscard]] std::uint64_t next_position() const {
+        return shared_.calls ? shared_.calls->last_position + 1 : 0;
+    }
+
     [[nodiscard]] std::span<const logged_call> calls() const {
         return shared_.calls ? shared_.calls->calls : std::span<const logged_call>{};
     }
@@ -132,6 +138,23 @@ class later_runs {
         return failed == nullptr ? std::nullopt : std::optional(*failed);
     }
 
+    /// Whether a service that has called others under the faults accepts new work, but calls none any
+    /// more. A request that it has had before may be done already.
+    [[nodiscard]] bool has_stopped_calling(node_id id) const {
+        std::set<std::pair<std::string_view, std::uint64_t>> requests;
+        bool has_called = false;
+        bool has_new_work = false;
+        for (const logged_call& each : calls()) {
+            const bool is_later = each.begin.position >= positions_.first;
+            if (each.caller == id && is_later) return false;
+            has_called = has_called || (each.caller == id && !requests.empty());
+            if (each.callee == id && requests.emplace(each.name, each.content).second)
+                has_new_work =
+                    has_new_work || (is_later && each.is_accepted && !each.is_idempotent);
+        }
+        return has_called && has_new_work;
+    }
+
     /// Those that are called precede their callers, whose connections a later restart would break.
     [[nodiscard]] std::vector<node_id> services(bool only_workers) const {
         std::set<std::pair<node_id, node_id>> links;
@@ -146,7 +169,7 @@ class later_runs {
             const bool is_called =
                 std::ranges::count(links, id, &std::pair<node_id, node_id>::second) != 0;
             return it.role == host_role::server && it.is_node() && !shared_.stays_down(id) &&
-                   !(only_workers && is_called);
+                   (!only_workers || !is_called || has_stopped_calling(id));
         });
         std::ranges::stable_sort(nodes, {}, [&](node_id it) { return depths[it]; });
         return nodes;
@@ -183,6 +206,7 @@ class later_runs {
                       [this](node_id it) { return is_single_use(it, cluster_.name_of(it)); });
         const std::size_t earlier_events = trial_.trace().size();
         const std::size_t earlier_calls = calls().size();
+        const std::uint64_t position = next_position();
         request(trial_, running, repeat_client{});
         bool has_failed_exit = false;
         const auto is_over = [&] {
@@ -200,8 +224,10 @@ class later_runs {
         }
         was_cut_short_ = !running.empty();
         if (was_cut_short_) return std::nullopt;
-        return failure_in(runs_since(trial_.trace(), earlier_events),
-                          calls().subspan(earlier_calls));
+        std::optional<rerun_failure> failure =
+            failure_in(runs_since(trial_.trace(), earlier_events), calls().subspan(earlier_calls));
+        if (!failure && single_use_ == no_single_use) positions_.passing = position;
+        return failure;
     }
 
     /// Many tests skip themselves if a service does not answer.
@@ -307,6 +333,7 @@ class later_runs {
     std::string single_use_;
     bool was_interrupted_;        // a test has failed in the first run, and may have left data
     bool was_cut_short_ = false;  // the last run, by the exit of a service
+    later_positions positions_{next_position()};
     note_cursor notes_{trial_};
 };
 

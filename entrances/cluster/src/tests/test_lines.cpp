@@ -106,7 +106,8 @@ result<void> apply_allow(layout_builder& builder, const cluster_line& line) {
                 {.check = static_cast<call_check>(check - call_check_names.begin()),
                  .caller = caller,
                  .callee = callee,
-                 .name = joined(std::span(words).subspan(leading_words), " ")});
+                 .name = joined(std::span(words).subspan(leading_words), " "),
+                 .line = "`allow: " + shell_line(words) + "`"});
         }
     }
     return {};
@@ -160,6 +161,39 @@ bool is_allowed(const cluster_layout& cluster, call_check check, const logged_ca
         return it.check == check && it.caller == call.caller && it.callee == call.callee &&
                covers(it.name, call.name);
     });
+}
+
+std::vector<std::string> watched_lines(const cluster_layout& cluster) {
+    constexpr std::size_t lines_max = 64;  // a trial has one bit for each
+    std::vector<std::string> lines;
+    for (const allowed_call& each : cluster.allowed_calls) {
+        if (lines.size() < lines_max && std::ranges::count(lines, each.line) == 0)
+            lines.push_back(each.line);
+    }
+    return lines;
+}
+
+std::vector<std::string> matched_lines(const cluster_layout& cluster, const call_log& log) {
+    std::vector<std::string> lines = watched_lines(cluster);
+    std::erase_if(lines, [&](const std::string& line) {
+        return std::ranges::none_of(cluster.allowed_calls, [&](const allowed_call& rule) {
+            return rule.line == line && std::ranges::any_of(log.calls, [&](const logged_call& it) {
+                       return rule.caller == it.caller && rule.callee == it.callee &&
+                              covers(rule.name, it.name);
+                   });
+        });
+    });
+    return lines;
+}
+
+std::string missed_lines(const cluster_layout& cluster, call_check check, const logged_call& call) {
+    std::string text;
+    for (const allowed_call& each : cluster.allowed_calls) {
+        if (each.check == check && each.caller == call.caller && each.callee == call.callee &&
+            !covers(each.name, call.name))
+            text += ". The line " + each.line + " does not match this call";
+    }
+    return text;
 }
 
 std::string call_text(const cluster_layout& cluster, const logged_call& call) {

@@ -28,6 +28,13 @@ class layout_builder;
                                                           const call_log&,
                                                           std::optional<node_id> caller,
                                                           time_point since);
+/// The first few lines `allow`, as the names of occurrences.
+[[nodiscard]] std::vector<std::string> watched_lines(const cluster_layout&);
+/// Those of them that match a call.
+[[nodiscard]] std::vector<std::string> matched_lines(const cluster_layout&, const call_log&);
+/// The end of an explanation, with the lines for this check and link that do not match the call.
+[[nodiscard]] std::string missed_lines(const cluster_layout&, call_check, const logged_call&);
+
 /// `` `POST /charges` from orders to payments ``.
 [[nodiscard]] std::string call_text(const cluster_layout&, const logged_call&);
 /// The end of an explanation, with the line that switches the check off for this call.

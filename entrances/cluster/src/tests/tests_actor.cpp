@@ -8,8 +8,10 @@
 #include <entrances/suites/runners/following.hpp>
 #include <entrances/suites/runners/plugin.hpp>
 #include <partita/runtime/context_access.hpp>
+#include <partita/runtime/coverage.hpp>
 #include <partita/runtime/machine_port.hpp>
 #include <partita/runtime/node.hpp>
+#include <partita/text/quote.hpp>
 
 #include "job_reports.hpp"
 #include "operations/operated_actor.hpp"
@@ -18,6 +20,8 @@
 
 namespace partita::detail {
 namespace {
+
+constexpr std::size_t test_message_bytes_max = 200;
 
 class tests_actor final : public operated_actor {
    public:
@@ -83,11 +87,34 @@ class tests_actor final : public operated_actor {
             tracker_.add(std::move(*report), self.now());
         } else if (!suite || line != engine::suites::plugin_body) {
             keep_last_output(last_output_, stream, line);
+            // A runner indents the source of a failed test, which has the messages of other assertions.
+            if (line.find_first_of(" \t>") != 0) check_message(self, line);
+            if (!indented_match_ && is_forbidden(line)) indented_match_ = line;
         }
         if (options_.logs) self.note(program_output{std::string(line)});
     }
 
+    [[nodiscard]] bool is_forbidden(std::string_view message) const {
+        return std::ranges::any_of(options_.host.forbidden_messages,
+                                   [&](const line_pattern& it) { return it.matches(message); });
+    }
+
+    void check_message(context& self, std::string_view message) {
+        if (!is_forbidden(message) || std::exchange(has_forbidden_message_, true)) return;
+        const std::string line = without_controls(message, test_message_bytes_max);
+        self.note(forbidden_line{line});
+        attach_failure(self, std::make_shared<program_failure>(program_failure{.lines = {line}}));
+    }
+
+    void check_messages(context& self, const program_failure& failure) {
+        const std::optional<std::string> line = std::exchange(indented_match_, std::nullopt);
+        if (line && failure.errors.empty()) check_message(self, *line);
+        for (const std::string& each : test_messages_of(failure)) check_message(self, each);
+        for (const reported_error& each : failure.errors) check_message(self, each.message);
+    }
+
     void on_end(context& self, const program_end& end) override {
+        check_messages(self, end.failure);
         const program_end whole = with_last_output(end, last_output_);
         test_tracker::run_result run = tracker_.end_run(end.status == 0);
         if (!options_.host.suite) run.skipped_tests.clear();
@@ -112,12 +139,17 @@ class tests_actor final : public operated_actor {
 
     void on_killed(context& self, const program_end&) override {
         (void)tracker_.end_run(false);
+        check_messages(self, {});
         self.note(test_run_end{{name()}, name() + " did not end"});
         end_run(self);
     }
 
     /// For the rest of a trial, the first run is a client that always succeeds.
     void end_run(context& self) {
+        if (resources_.calls) {
+            for (std::string& each : matched_lines(*options_.cluster, *resources_.calls))
+                self.note(reached{std::move(each)});
+        }
         if (std::exchange(has_run_, true)) return;
         if (can_select_tests(*options_.cluster) && !tracker_.starts().empty()) {
             resources_.test_starts = tracker_.starts();
@@ -130,11 +162,28 @@ class tests_actor final : public operated_actor {
     supervised_resources& resources_;
     std::deque<std::string> last_output_;
     test_tracker tracker_;
+    std::optional<std::string> indented_match_;  // of a forbidden message, in this run
+    bool has_forbidden_message_ = false;
     bool is_booted_ = false;
     bool has_run_ = false;
 };
 
 }  // namespace
+
+std::vector<std::string> test_messages_of(const program_failure& failure) {
+    std::vector<std::string> messages;
+    for (const reported_error& each : failure.errors) {
+        const reported_error bare{.type = each.type,
+                                  .message = each.message,
+                                  .assertion = each.assertion,
+                                  .details = each.details};
+        if (!each.is_cause) messages.push_back(errors_text({bare}));
+    }
+    std::erase(messages, "");
+    if (messages.empty()) messages = failure.lines;
+    for (std::string& each : messages) each = without_controls(each, test_message_bytes_max);
+    return messages;
+}
 
 std::unique_ptr<behaviour> make_tests_actor(const node& host, cluster_actor_options options) {
     supervised_resources& resources = resources_of(host);

@@ -22,6 +22,9 @@ struct test_run_end {
 };
 PARTITA_MESSAGE(test_run_end, failed_tests, description, skipped_tests)
 
+/// What the failed tests have reported, without their names and places. May be empty.
+[[nodiscard]] std::vector<std::string> test_messages_of(const program_failure&);
+
 [[nodiscard]] std::unique_ptr<behaviour> make_tests_actor(const node&, cluster_actor_options);
 
 }  // namespace partita::detail

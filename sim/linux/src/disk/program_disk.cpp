@@ -159,7 +159,8 @@ program_disk::program_disk(volume_port& volume, clock_port& real_clock, const pr
     : volume_(volume),
       blocks_(dynamic_cast<block_volume&>(volume)),
       sync_time_(target.sync_time),
-      is_killed_(std::move(is_killed)) {
+      is_killed_(std::move(is_killed)),
+      keeps_names_(target.logs_calls) {
     volume_.mount(target.disk == disk_model::ext4 ? volume_rules::ext4 : volume_rules::posix,
                   real_clock, home);
 }
@@ -173,8 +174,11 @@ void program_disk::restore(conversation& guest) {
             guest.send(protocol::restore_extended{number}, description.extended);
         if (unreadable) guest.send(protocol::restore_unreadable{number, *unreadable});
     }
-    for (const auto& [place, inode] : listing.entries)
+    for (const auto& [place, inode] : listing.entries) {
         guest.send(protocol::restore_entry{place.directory, inode}, place.name);
+        names_.erase(place.directory);
+        if (keeps_names_) names_[inode] = place.name;
+    }
     for (const std::string& origin : listing.origins)
         guest.send(protocol::restore_adoption{}, origin);
 }
@@ -220,8 +224,19 @@ bool program_disk::sync_all() { return submit(volume_request::sync_all{.is_site 
 
 std::int64_t program_disk::submit(const volume_request::any& request, const shared_block& block) {
     const disk_result<inode_number> result = blocks_.submit_block(request, block);
+    if (result && keeps_names_) follow_name(request, *result);
     if (result) return static_cast<std::int64_t>(*result);
     return result.error() == disk_error::full ? -ENOSPC : -EIO;
+}
+
+void program_disk::follow_name(const volume_request::any& request, inode_number result) {
+    const auto add = [&](const auto* file) {
+        if (file != nullptr && !file->description.is_directory) names_[result] = file->entry.name;
+    };
+    add(std::get_if<volume_request::create>(&request));
+    add(std::get_if<volume_request::adopt>(&request));
+    if (const auto* const end = std::get_if<volume_request::release>(&request))
+        names_.erase(end->inode);
 }
 
 void program_disk::load(inode_number file, conversation& guest) const {

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -44,9 +45,16 @@ class program_disk {
     /// Whether a request has failed or been shortened by the disk since the last call.
     [[nodiscard]] bool take_error() { return std::exchange(has_error_, false); }
 
+    /// That a file had when it was created or mounted. Empty unless the program logs its calls.
+    [[nodiscard]] std::string name_of(inode_number file) const {
+        const auto name = names_.find(file);
+        return name == names_.end() ? "" : name->second;
+    }
+
    private:
     /// Returns the result for a reply.
     std::int64_t submit(const volume_request::any&, const shared_block& = nullptr);
+    void follow_name(const volume_request::any&, inode_number result);
     void load(inode_number file, conversation&) const;
 
     volume_port& volume_;
@@ -54,6 +62,8 @@ class program_disk {
     duration sync_time_;
     std::function<bool()> is_killed_;
     bool has_error_ = false;
+    bool keeps_names_;
+    std::map<inode_number, std::string> names_;
 };
 
 }  // namespace partita::detail

@@ -48,13 +48,29 @@ void process_actor::session::apply_to_disk(context& self, const protocol::record
 }
 
 void process_actor::session::log_change(const protocol::record& request) {
-    const bool is_sync = request.is<protocol::sync_inode>() || request.is<protocol::sync_disk>();
-    const bool is_write = request.is<protocol::write_file>() ||
-                          request.is<protocol::create_entry>() ||
-                          request.is<protocol::rename_entry>();
-    if (!is_sync && !is_write) return;
+    logged_change change{.node = node_->id(), .time = node_->real_clock().now()};
+    if (request.is<protocol::write_file>()) {
+        const auto body = request.as<protocol::write_file>();
+        change.file = disk_->name_of(body.inode);
+        change.content = mix_bits(body.offset + 1) ^ name_hash(request.data);
+    } else if (request.is<protocol::create_entry>() || request.is<protocol::rename_entry>()) {
+        change.file = request.data.substr(0, request.data.find('\0'));
+        // A new directory for each order has files of the same name.
+        change.content =
+            name_hash(request.data) ^
+            (request.is<protocol::create_entry>() ? request.as<protocol::create_entry>().directory
+                                                  : 0);
+    } else if (request.is<protocol::sync_inode>()) {
+        change.is_sync = true;
+        change.file = disk_->name_of(request.as<protocol::sync_inode>().inode);
+    } else if (request.is<protocol::sync_disk>()) {
+        change.is_sync = true;
+    } else {
+        return;
+    }
     call_log& log = *node_->resources()->calls;
-    log.changes.push_back({node_->id(), ++log.last_position, is_sync});
+    change.position = ++log.last_position;
+    log.changes.push_back(std::move(change));
 }
 
 void process_actor::session::apply_to_machine(context& self, const protocol::record& next) {

@@ -45,6 +45,10 @@ struct logged_change {
     node_id node;
     std::uint64_t position = 0;
     bool is_sync = false;  ///< otherwise a file has been written
+    time_point time{};
+    /// Its name without the directory. Empty for the sync of a directory or of the whole disk.
+    std::string file{};
+    std::uint64_t content = 0;  ///< a digest of the offset and the bytes, or of the names
 };
 
 struct call_log {
