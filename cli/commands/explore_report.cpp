@@ -73,6 +73,18 @@ std::string format_account(const explore_report& report, const schedule& failing
     return report.args.is_verbose || fits ? text : "";
 }
 
+/// Without a fault, such a command of an operator is what a failure needs.
+std::string format_operations(const application& app, const schedule& input) {
+    for (const step& each : input.steps) {
+        const auto* const request = std::get_if<command>(&each);
+        const command_definition* const definition =
+            request == nullptr ? nullptr : app.find_command(request->name);
+        if (definition != nullptr && definition->disturbs && fault_count(input) == 0)
+            return "needs no fault, but `" + legible(to_text(*request)) + "`\n";
+    }
+    return "";
+}
+
 /// Formats the verdict, then the counterexample or the first inconclusive trial.
 std::string format_result(const explore_report& report) {
     const auto& finding = report.finding.group;
@@ -102,6 +114,9 @@ std::string format_result(const explore_report& report) {
                     "in " + counted(finding->shrink_trials, "trial");
         }
         text += ":\n" + indented(report.target.app, finding->schedule) +
+                (finding->shrink_trials == 0
+                     ? ""
+                     : format_operations(report.target.app, finding->schedule)) +
                 format_delay(finding->bug) + format_power_loss(report.power_loss);
         if (report.args.no_shrink || report.interrupted)
             return text;  // the rest takes further trials

@@ -151,7 +151,7 @@ std::map<std::size_t, std::string> fates_of_changes(const disk_story& disks) {
 /// A vertical line for each node, and a row for each thing that happens.
 class diagram_painter {
    public:
-    explicit diagram_painter(const diagnosis& why) : why_(why), run_(why.run) {}
+    explicit diagram_painter(const diagnosis& why) : why_(why), run_(why.run) { place_columns(); }
 
     std::string paint() && {
         std::size_t top = row_height - 2;
@@ -169,11 +169,24 @@ class diagram_painter {
 
    private:
     static constexpr std::size_t margin = 10;
-    static std::size_t x(std::size_t column) { return 140 + column * 72; }
+    [[nodiscard]] std::size_t x(std::size_t column) const { return 140 + lanes_[column] * 72; }
     [[nodiscard]] std::size_t text_left() const { return x(run_.active_columns) - 36; }
 
     [[nodiscard]] static std::string label_of(const story_row& row) {
         return row.event == 0 ? row.text : std::to_string(row.event) + " " + row.text;
+    }
+
+    /// The client of a node has a lane only if an arrow needs that.
+    void place_columns() {
+        for (std::size_t column = 0; column < run_.columns.size(); ++column) {
+            const auto has_arrow = [&](const story_row& it) {
+                return it.event != 0 && !run_[it.event].arrow.empty() &&
+                       (run_[it.event].from == column || run_[it.event].to == column);
+            };
+            const bool is_used =
+                !run_.columns[column].client || std::ranges::any_of(rows_, has_arrow);
+            lanes_.push_back(lanes_.back() + (is_used ? 1 : 0));
+        }
     }
 
     /// An event without a row lies at the row before it, or in a story just above the next event.
@@ -196,6 +209,7 @@ class diagram_painter {
 
     void paint_columns(std::size_t top) {
         for (std::size_t column = 0; column < run_.active_columns; ++column) {
+            if (lanes_[column] == lanes_[column + 1]) continue;
             const auto& [name, client] = run_.columns[column];
             svg_.text(client ? "middle soft" : "middle named", {x(column), top},
                       client ? "client" : name);
@@ -248,6 +262,7 @@ class diagram_painter {
     const timeline& run_;
     std::vector<story_row> rows_ = drawn_rows(why_);
     std::map<std::size_t, std::string> fates_ = fates_of_changes(why_.disks);
+    std::vector<std::size_t> lanes_{0};  // by column: how many precede it
     std::vector<std::size_t> row_tops_;
     std::vector<std::size_t> y_;  // by event; the first and the last are the ends of the columns
     svg_writer svg_;

@@ -6,6 +6,7 @@
 
 #include <engine/explaining/disks/call_text.hpp>
 #include <engine/explaining/request_events.hpp>
+#include <engine/explaining/story_evidence.hpp>
 #include <engine/explaining/story_lines.hpp>
 #include <engine/explaining/story_values.hpp>
 #include <engine/wording/failure.hpp>
@@ -83,6 +84,7 @@ class event_selector {
         if (last_ == 0) last_ = run.events.size();
         weigh_faults();
         weigh_operations(cited_operations(run, result));
+        for (const std::size_t each : quoted_events(run, result)) weights_[each] += weight_of_fault;
         for (const std::size_t index : telling_calls(disks)) {
             const disk_call& call = disks.log->calls[index];
             if (call.is_site()) weights_[call.event] = weight_of_fault;
@@ -147,7 +149,7 @@ class event_selector {
         // A short story has room for all that was said last, such as both halves of a race.
         for (std::size_t number = last_; number > 0 && chosen.size() < events_min; --number) {
             const timeline_event& each = run_[number];
-            if (is_request(each) && !each.is_heartbeat &&
+            if (is_request(each) && !each.is_heartbeat && !is_background_[number] &&
                 repeats[series_of(run_, each)]++ < alike_requests_max)
                 chosen.insert(number);
         }
@@ -217,7 +219,8 @@ class event_selector {
             const timeline_event& each = run_[number];
             const bool is_sync =
                 each.kind == event_kind::disk && each.column == column && each.reason == "sync";
-            const bool is_own = is_request(each) && !each.is_heartbeat && involves(each, column);
+            const bool is_own = is_request(each) && !is_background_[number] && !each.is_heartbeat &&
+                                involves(each, column);
             if (!is_own && !is_sync) return;
             int& left = is_sync ? sync_weight : weight;
             weights_[number] = std::max(weights_[number], left);
@@ -278,6 +281,7 @@ class event_selector {
     std::size_t last_ = 0;      // nothing later can have caused the violation
     std::size_t first_fault_ = 0;
     bool is_of_disk_;
+    std::vector<bool> is_background_ = background_requests(run_);
 };
 
 /// Something that is never sent has no event, although it is often the cause.
@@ -379,6 +383,8 @@ std::vector<std::string> unsynced_paragraphs(const outcome& result, const name_m
 
 std::string story_sentence(const timeline& run, const timeline_event& event) {
     if (event.restarts_at_once) return event.sentence() + " and restarts";
+    if (was_answered_before_fault(run, event))
+        return event.sentence() + " (answered before the fault)";
     if (!is_request(event)) return event.clause.empty() ? event.sentence() : event.clause;
     const char* const fate = event.kind == event_kind::drop ? " LOST: "
                              : event.arrow == "late"        ? " LATE: "
@@ -414,6 +420,10 @@ program_story tell_story(const timeline& run, const outcome& result, const timel
                                .column = run[call.event].column,
                                .text = subject_text(call, hosts) + " " + action_text(call) +
                                        function_text(*disks.log, call)});
+    }
+    if (result.violation && result.violation->property == "history") {
+        story.paragraphs.emplace_back(
+            "A `process` is a client, and a `line` is a call or an answer in their history.");
     }
     if (disks.is_conclusive) return story;
     story.clues =

@@ -314,6 +314,10 @@ std::string fault_text(const application& app, std::string_view text) {
     constexpr std::string_view power_cycle = "restart ";
     if (app.host_names.empty()) return std::string(text);
     if (text == all_faults_end) return "all faults end";
+    // This word says little outside of a schedule.
+    if (const std::vector<std::string> words = words_in(text);
+        words.size() == 2 && words[0] == "override")
+        return "an error replaces the reply of " + with_names(words[1], app.host_names);
     if (!text.starts_with(power_cycle)) return with_names(text, app.host_names);
     return "crash " + with_names(text.substr(power_cycle.size()), app.host_names) + " and restart";
 }

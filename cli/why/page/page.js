@@ -42,8 +42,11 @@ let printing = false;
 let drawnArea = "";  // what draw() last covered; empty after the rows change
 
 /** @param {TraceEvent} event */
-const sentence = (event) =>
-  `${event.connection ? `[${event.connection}]` : ""} ${event.text} ${event.content}`.trim();
+function sentence({ kind, connection, text, content }) {
+  // The fields of a note that has its own words are in the panel.
+  if (kind === "note" && text.endsWith(":") && /^\w+\{/.test(content)) return text.slice(0, -1);
+  return `${connection ? `[${connection}]` : ""} ${text} ${content}`.trim();
+}
 /** @param {number} ns */
 const timeText = (ns) => ns < 1e9 ? `${+(ns / 1e6).toFixed(1)} ms` : `${+(ns / 1e9).toFixed(3)} s`;
 const byNumber = d3.bisector((/** @type {TraceEvent} */ event) => event.number);
@@ -145,7 +148,7 @@ function fieldsOf(content) {
 /** @param {TraceEvent} event */
 function storageAt(event) {
   if (!data.storage || run !== data.runs[0]) return "not recorded";
-  if (event.kind === "fault") return "this event has no node";
+  if (event.kind === "fault") return "select an event of a node to see its storage";
   const node = run.columns[event.column].name;
   const changes = data.storage.filter((each) => each.node === node && each.event <= event.number);
   return [...new Map(changes.map(({ key, value }) => [key, value]))]

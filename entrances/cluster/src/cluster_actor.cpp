@@ -433,6 +433,9 @@ class cluster_actor final : public operated_actor {
 
     void on_process_line(context& self, job_id job, output_stream stream, std::string_view line) {
         check_line(self, line);
+        if (host().role == host_role::server && options_.waits_for_setup &&
+            !options_.has_start_sites && !resources_.has_ended_setup)
+            keep_routine_alarm(resources_.routine_alarms, line);
         if (host().role != host_role::server && options_.prints_history &&
             stream == output_stream::standard_output &&
             (!host().may_print_logs || is_history_event(line))) {
@@ -524,7 +527,11 @@ class cluster_actor final : public operated_actor {
         const std::string& name = host().address.name;
         self.note(program_exit{is_failure, name + " " + end.description});
         if (!is_failure) return;
-        attach_failure(self, end, name, name);
+        attach_failure(self,
+                       resources_.has_ended_setup
+                           ? without_routine_alarm(end, resources_.routine_alarms)
+                           : end,
+                       name, name);
         if (resources_.operations) resources_.operations->has_failed_program = true;
         if (host().role == host_role::server && !resources_.has_acknowledged)
             resources_.has_failed_before_acknowledging = true;

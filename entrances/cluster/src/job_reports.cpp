@@ -6,6 +6,7 @@
 
 #include <partita/checkers/history_codec.hpp>
 #include <partita/text/duration.hpp>
+#include <partita/text/failure_words.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
@@ -28,6 +29,22 @@ program_end with_last_output(program_end end, const std::deque<std::string>& las
     if (last_output.empty() || end.quotes_output) return end;
     end.description += "; standard output ends with: " + joined(last_output, " | ");
     if (end.failure.errors.empty()) end.failure.description = end.description;
+    return end;
+}
+
+void keep_routine_alarm(std::set<std::string>& alarms, std::string_view line) {
+    constexpr std::size_t alarms_max = 256;
+    constexpr std::size_t line_bytes_max = 1'024;  // as in program_failure::lines
+    line = line.substr(0, line_bytes_max);
+    if (alarms.size() < alarms_max && speaks_of_failure(line)) alarms.insert(stable_words(line));
+}
+
+program_end without_routine_alarm(program_end end, const std::set<std::string>& alarms) {
+    const std::vector<std::string>& lines = end.failure.lines;
+    const auto alarm = std::find_if(lines.rbegin(), lines.rend(), speaks_of_failure);
+    if (end.failure.errors.empty() && alarm != lines.rend() &&
+        alarms.contains(stable_words(*alarm)))
+        end.failure.description = end.description;  // which has only the last lines
     return end;
 }
 

@@ -2,6 +2,7 @@
 
 #include <deque>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -16,6 +17,11 @@ namespace partita::detail {
 void keep_last_output(std::deque<std::string>& last_output, output_stream, std::string_view line);
 /// Checkers and the commands of a set-up or an operator often give their reason on standard output.
 [[nodiscard]] program_end with_last_output(program_end, const std::deque<std::string>& last_output);
+
+/// For the set-up, whose lines each trial without faults prints too.
+void keep_routine_alarm(std::set<std::string>& alarms, std::string_view line);
+/// Such a line, as a warning at each start, is not the reason of an exit.
+[[nodiscard]] program_end without_routine_alarm(program_end, const std::set<std::string>& alarms);
 
 void add_to_description(program_end&, const std::string& text);
 

@@ -131,8 +131,9 @@ constexpr fault_effect error_reply_effect{
     .key = "error_replies", .singular = "error reply", .plural = "error replies"};
 
 constexpr std::array error_reply_sentences{
-    fault_sentence{"reject", "a proxy answers with an error, and keeps the call from ", ""},
-    fault_sentence{"override", "", " handles the call, but a proxy answers with an error"}};
+    fault_sentence{"reject", "Partita answers with an error, and keeps the call from ", ""},
+    fault_sentence{"override", "",
+                   " handles the call, but Partita replaces its reply by an error"}};
 
 constexpr fault_placement error_reply_placement{.name = "error reply",
                                                 .suits = suits_http_call,

@@ -146,6 +146,14 @@ class Processes(ExcuseCase):
         self.assertIn("ended-children", self.excuses("run", *command))
         self.text("run", "--set=no-excuse=ended-children", *command, code=4)
 
+    def test_the_warning_of_each_start_is_not_the_reason_of_an_exit(self):
+        write("db.sh", "echo a save may fail", "seq 3", "mkdir lock 2>&- && exec sleep 1e6",
+              "echo the lock is held; exit 1")
+        file = self.cluster("node db: sh db.sh", "ready db: test -d lock", "client: sleep 9")
+        reason = self.report("run", file, "--with=fault kill db", code=1)["violation"]
+        self.assertIn("the lock is held", reason["explanation"])
+        self.assertNotIn("may fail", reason["explanation"])
+
     def test_an_unknown_excuse_is_bad_input(self):
         self.assertIn("unknown excuse",
                       self.text("run", "--set=no-excuse=x", "--", "true", code=2))
