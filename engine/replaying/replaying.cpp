@@ -296,7 +296,7 @@ std::optional<std::string> excused_failure(const violation& stored, const replay
 /// A model passes over the commands that the system refuses, so a change that refuses all would hold.
 std::optional<std::string> idle_model(const application& app, const schedule& input,
                                       const isolation_options& isolation) {
-    if (std::ranges::none_of(app.commands, is_model_command)) return std::nullopt;
+    if (std::ranges::none_of(app.commands, partita::detail::is_model_command)) return std::nullopt;
     const outcome trial = run_warm(app, {input.application, app.workload, {}}, isolation);
     if (trial.verdict != verdict::inconclusive) return std::nullopt;
     return trial.violation.value().explanation;
