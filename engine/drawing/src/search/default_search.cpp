@@ -183,7 +183,8 @@ class default_search final : public shape_table {
         worth.disturbs_first_start = disturbs_first_start(trial, intent->draft);
         if (overlap_.learn(trial.schedule, report)) worth.discarded_by = excuse::overlap;
         if (drawn != nullptr && report.verdict == verdict::inconclusive &&
-            (is_of(part::long_time, trial) || is_of(part::plain, trial)) &&
+            (is_of(part::long_time, trial) ||
+             (is_of(part::plain, trial) && !has_plain_noise(space_))) &&
             is_at_bound(report.violation.value()))
             worth.discarded_by = excuse::drawn_wait;
         if (report.verdict == verdict::inconclusive &&
@@ -415,8 +416,9 @@ class default_search final : public shape_table {
             stalls_->vary_world(lines, false);
             return {{space_, lines}};
         }
-        trial_draft draft =
-            sort == part::plain ? plain_trial(space_, *worlds_.any(false)) : *dense_trials(sort);
+        trial_draft draft = sort == part::plain
+                                ? plain_trial(space_, *worlds_.any(false), overlap_.safe_clients())
+                                : *dense_trials(sort);
         if (sort != part::aged) worlds_.note(draft.world);
         return {std::move(draft)};
     }

@@ -11,6 +11,7 @@ namespace partita::detail {
                                         const shape_counts& own,
                                         std::uint64_t work_per_dense_fault);
 /// Call within rc::gen::exec. Requires: its share is not 0.
-[[nodiscard]] trial_draft plain_trial(const search_space&, application_reference world);
+[[nodiscard]] trial_draft plain_trial(const search_space&, application_reference world,
+                                      std::size_t clients);
 
 }  // namespace partita::detail

@@ -19,6 +19,14 @@ std::int64_t rounds_of(const trial_draft& draft) {
     return odds::rounds_min + std::ranges::count(draft.faults(), true, &drafted_fault::is_timed);
 }
 
+/// Messages that are all equally late keep their order.
+void vary_delay(drafted_fault& fault, duration most, random_source& random) {
+    constexpr std::chrono::milliseconds unit(1);
+    std::vector<std::string>& words = std::get<deviation>(fault.line).arguments;
+    if (words.size() == 2 && words.front() == "by")
+        words.back() = to_text(unit * random.between(1, 1 + most / unit));
+}
+
 void set_ordinal(deviation& line, std::uint64_t ordinal) {
     line.site = site_label(line.site.parts().with_ordinal(ordinal));
 }
@@ -220,21 +228,27 @@ void site_noise::add_light(trial_draft& draft, std::span<const moment> earlier) 
             has_own_sites || kind == fault_kind::omission ||
             kind == (space_.plan.allows(fault_kind::reordering) ? fault_kind::reordering
                                                                 : fault_kind::delay);
-        if (*gen::one_in(odds::trials_per_unusual_noise) == is_usual) continue;
+        const bool is_plain = draft.odds->has_plain_noise;
+        if (is_plain ? !is_usual : *gen::one_in(odds::trials_per_unusual_noise) == is_usual)
+            continue;
         random_source random(*gen::seed());
         for (const auto& [type, form, weight, hits] : sources) {
             if (*gen::coin()) continue;
             const std::int64_t sites_per_fault =
-                has_own_sites && *gen::coin() ? *gen::between(1, 2)
-                                              : *gen::magnitude(2, odds::sites_per_noise_max);
+                has_own_sites && *gen::coin()
+                    ? *gen::between(1, 2)
+                    : *gen::magnitude(2, is_plain ? 2 : odds::sites_per_noise_max);
             for (const auto& [stem, each] : type->stems) {
                 std::optional<drafted_fault> fault;
                 const auto first = static_cast<std::int64_t>(counts.of(each));
-                for (auto left = std::min(each.count_in(draft), odds::noise_ordinals_max); left > 0;
-                     --left) {
+                // Such noise causes further messages.
+                const std::int64_t count = each.count_in(draft) + (is_plain ? odds::rounds_min : 0);
+                for (auto left = std::min(count, odds::noise_ordinals_max); left > 0; --left) {
                     if (!random.chance(1, sites_per_fault)) continue;
                     if (!fault && !(fault = fault_in(each, *form, draft))) break;
                     set_ordinal(std::get<deviation>(fault->line), first + left);
+                    if (is_plain && !space_.has_sizes(kind))
+                        vary_delay(*fault, draft.odds->scale, random);
                     draft.add_light(*fault);
                     if (kind == fault_kind::choice) fault.reset();
                 }

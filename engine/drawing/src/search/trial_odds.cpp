@@ -142,6 +142,12 @@ rc::Gen<std::shared_ptr<const trial_odds>> odds_in(const search_space& space, bo
     });
 }
 
+bool has_plain_noise(const search_space& space) {
+    return !space.commands.empty() && !space.offer.draw_calls && space.minority() != 0 &&
+           !space.is_off("noise") &&
+           space.plan.most_of(fault_kind::omission) == fault_plan::unbounded;
+}
+
 rc::Gen<std::shared_ptr<const trial_odds>> plain_odds_in(const search_space& space) {
     return rc::gen::exec([&space] {
         const auto even = [](auto count) {
@@ -159,6 +165,16 @@ rc::Gen<std::shared_ptr<const trial_odds>> plain_odds_in(const search_space& spa
         own.scale = *gen::between(least, 2 * least);
         own.rounds_max = odds::rounds_max;
         own.calls = {.size_max = 0, .only_updates = true, .has_few_clients = true};
+        if (has_plain_noise(space)) {
+            const std::shared_ptr<const trial_odds> usual = *odds_in(space);
+            own.scale = usual->scale;
+            own.commands = usual->commands;
+            own.round_calls = usual->round_calls;
+            own.gaps.at(static_cast<std::size_t>(gap_sort::during)) = 0;
+            std::ranges::fill(own.lengths, 0);
+            own.lengths.at(static_cast<std::size_t>(length_sort::outlasting)) = 1;
+            own.has_plain_noise = true;
+        }
         return std::make_shared<const trial_odds>(std::move(own));
     });
 }

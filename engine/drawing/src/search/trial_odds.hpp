@@ -38,6 +38,7 @@ struct trial_odds {
     std::int64_t rounds_per_verify = 0;  ///< 0: none
     bool has_ambushes = false;
     std::int64_t rounds_per_busy_round = 1;
+    bool has_plain_noise = false;  ///< every other message of some types is lost or late
     bool has_groups = false;
     bool strands_work = false;  ///< in nodes that have just been cut off or frozen
     bool keeps_object = false;  ///< most commands have one first argument
@@ -48,6 +49,10 @@ struct trial_odds {
                                                                  bool is_for_races = false);
 /// The same for outages of the greatest scale, with a few small updates and no aim.
 [[nodiscard]] rc::Gen<std::shared_ptr<const trial_odds>> plain_odds_in(const search_space&);
+/// Whether plain trials are short and noisy instead, because replicas can lose any of their messages,
+/// and a trial has only a few commands.
+[[nodiscard]] bool has_plain_noise(const search_space&);
+
 [[nodiscard]] rc::Gen<duration> fault_length(const trial_odds&, fault_kind);
 
 }  // namespace partita::detail
