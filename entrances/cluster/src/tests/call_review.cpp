@@ -204,7 +204,9 @@ class call_reviewer {
         if (log_.calls[chain.last].protocol != request_protocol::http) return;
         // A request that ends may make equal calls on purpose.
         const logged_call& request = log_.calls[chain.request];
-        if (times_.is_preliminary && request.handled && !request.is_abandoned) return;
+        if (times_.is_preliminary && !request.is_abandoned &&
+            (request.handled || chain.attempts < endless_attempts_min))
+            return;
         const std::size_t usual =
             chain.rivals * std::max<std::size_t>(usual_.count_for(chain.last, chain.request), 1);
         const bool is_tight = chain.quick_attempts / usual >= tight_attempts_min;
@@ -239,7 +241,7 @@ class call_reviewer {
         }
         // While the callee is still at work, a change of this attempt could count for the next.
         if (call.end && call.handled.value().position < call.end->position) {
-            chain.change = change;
+            if (!chain.change || change->files >= chain.change->files) chain.change = change;
             chain.changing_call = chain.last;
         }
     }

@@ -75,16 +75,21 @@ class later_runs {
 
    private:
     bool recovers() {
-        if (!control_.has_property("recovers") || shared_.parameters->is("recovers", "off"))
-            return true;
+        if (shared_.parameters->is("recovers", "off")) return true;
         const std::optional<logged_call> cause = faulted_call();
+        if (!control_.has_property("recovers")) {
+            // The calls are still compared with those of this run.
+            if (cause && control_.has_property(calls_property) && run_once())
+                (void)run_after(std::min<duration>(15s, bound_));
+            return true;
+        }
         std::optional<rerun_failure> failure = run_once();
         if (failure && !trial_.is_disturbed()) return note_usual_failure(*failure);
         // Pools, caches and circuit breakers take their time.
         if (failure) failure = run_after(std::min<duration>(15s, bound_));
         if (!failure) return true;
         const std::vector<node_id> workers = services(true);
-        if (was_interrupted_ && !failure->has_errors && workers.empty())
+        if (was_interrupted_ && !failure->has_errors && workers.empty() && idle_services().empty())
             return excuse_leftovers(*failure, cause);
         const bool had_errors = failure->has_errors;
         failure = run_after(bound_);
@@ -92,11 +97,11 @@ class later_runs {
         // A run that has met errors has interrupted its tests too.
         if (!has_sent_changes() || (!was_interrupted_ && (failure->has_errors || !had_errors)))
             return blame(*failure, cause, "");
-        // The data of a test does not explain a worker that has stopped.
+        // A service that nothing calls cannot keep the data of a test.
         const std::vector<node_id> suspects = failure->has_errors ? services(false) : workers;
-        if (suspects.empty()) return excuse_leftovers(*failure, cause);
+        if (suspects.empty()) return judge_idle_services(*failure, cause);
         if (!restart(suspects)) return false;
-        if (run_once()) return excuse_leftovers(*failure, cause);
+        if (run_once()) return judge_idle_services(*failure, cause);
         if (was_cut_short_) return blame(*failure, cause, "");
         const auto name_of = [this](node_id it) { return cluster_.name_of(it); };
         return blame(*failure, cause,
@@ -138,21 +143,43 @@ class later_runs {
         return failed == nullptr ? std::nullopt : std::optional(*failed);
     }
 
-    /// Whether a service that has called others under the faults accepts new work, but calls none any
-    /// more. A request that it has had before may be done already.
-    [[nodiscard]] bool has_stopped_calling(node_id id) const {
+    /// Whether a service has accepted new work since the faults, but has called no other. A request
+    /// that it has had before may be done already.
+    [[nodiscard]] bool is_idle(node_id id) const {
         std::set<std::pair<std::string_view, std::uint64_t>> requests;
-        bool has_called = false;
         bool has_new_work = false;
         for (const logged_call& each : calls()) {
             const bool is_later = each.begin.position >= positions_.first;
             if (each.caller == id && is_later) return false;
-            has_called = has_called || (each.caller == id && !requests.empty());
             if (each.callee == id && requests.emplace(each.name, each.content).second)
                 has_new_work =
                     has_new_work || (is_later && each.is_accepted && !each.is_idempotent);
         }
-        return has_called && has_new_work;
+        return has_new_work;
+    }
+
+    [[nodiscard]] std::vector<node_id> idle_services() const {
+        std::vector<node_id> nodes = services(false);
+        std::erase_if(nodes, [this](node_id it) { return !is_idle(it); });
+        return nodes;
+    }
+
+    /// A restart may also remove the data of a test. But such data does not explain why a service
+    /// passes its work on only afterwards.
+    bool judge_idle_services(const rerun_failure& failure,
+                             const std::optional<logged_call>& cause) {
+        const std::vector<node_id> idle = idle_services();
+        if (idle.empty() || failure.has_errors) return excuse_leftovers(failure, cause);
+        if (!restart(idle)) return false;
+        const std::size_t earlier_calls = calls().size();
+        if (run_once()) return excuse_leftovers(failure, cause);
+        for (const logged_call& each : calls().subspan(earlier_calls)) {
+            if (!each.is_idempotent && std::ranges::count(idle, each.caller) != 0)
+                return blame(failure, cause,
+                             ". It passes after a restart of " + cluster_.name_of(each.caller) +
+                                 ", which had made no more calls");
+        }
+        return excuse_leftovers(failure, cause);
     }
 
     /// Those that are called precede their callers, whose connections a later restart would break.
@@ -169,7 +196,7 @@ class later_runs {
             const bool is_called =
                 std::ranges::count(links, id, &std::pair<node_id, node_id>::second) != 0;
             return it.role == host_role::server && it.is_node() && !shared_.stays_down(id) &&
-                   (!only_workers || !is_called || has_stopped_calling(id));
+                   !(only_workers && is_called);
         });
         std::ranges::stable_sort(nodes, {}, [&](node_id it) { return depths[it]; });
         return nodes;
