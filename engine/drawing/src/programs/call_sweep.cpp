@@ -23,6 +23,7 @@ enum class call_sort : std::uint8_t {
     http,
     any,
     first_query,  ///< one call of another protocol for each link; they share their timeout
+    background,   ///< HTTP outside of all requests, so that no check waits for the end of a hang
 };
 
 struct sweep_fault {
@@ -63,6 +64,8 @@ constexpr auto sweep_faults = std::to_array<sweep_fault>({
      .words = "with 500 for 15m",
      .is_lasting = true},
     {"no reply to a query", fault_kind::hang, "hang", "", call_sort::first_query},
+    // Unlike a hang, this ends without a reset.
+    {"power loss after the effect", fault_kind::crash, "restart", "", call_sort::background, true},
 });
 
 /// A request that a service has received and not answered.
@@ -116,7 +119,10 @@ std::vector<std::pair<std::string, call_sweep::call_place>> call_sweep::calls_in
             }
             unanswered[{each.node, each.connection}] = calls.size();
             calls.emplace_back(std::move(name),
-                               call_place{.trial = trial, .request = &each, .repeat = repeat});
+                               call_place{.trial = trial,
+                                          .request = &each,
+                                          .repeat = repeat,
+                                          .is_in_request = !requests[each.peer].empty()});
         }
         if (each.protocol == request_protocol::http)
             requests[each.node].push_back({each.connection, own.activity});
@@ -130,6 +136,11 @@ bool call_sweep::suits(std::size_t fault, const call_place& place) const {
     if (!plan_.allows(row.kind) || !plan_.covers(request.node)) return false;
     if (row.sort == call_sort::any) return !row.is_at_reply || place.reply != nullptr;
     if (row.sort == call_sort::http) return request.protocol == request_protocol::http;
+    if (row.sort == call_sort::background) {
+        return request.protocol == request_protocol::http && !place.is_in_request &&
+               place.reply != nullptr && place.trial->schedule.deviations.empty() &&
+               plan_.tolerance != 0 && plan_.sizes.at(static_cast<std::size_t>(row.kind)).empty();
+    }
     return request.protocol != request_protocol::http &&
            request.protocol != request_protocol::encrypted && place.reply != nullptr &&
            !queried_.contains({request.peer, request.node});

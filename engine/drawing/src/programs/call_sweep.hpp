@@ -67,6 +67,7 @@ class call_sweep {
         const moment* request = nullptr;
         const moment* reply = nullptr;  ///< may be null
         std::size_t repeat = 1;         ///< its number among the equal calls of its request
+        bool is_in_request = false;
     };
     enum class state : std::uint8_t { unsuitable, waiting, taken, tried };
     struct known_call {
