@@ -17,6 +17,7 @@ from pathlib import Path
 sys.path.insert(1, str(Path(__file__).resolve().parents[1]))
 
 from building import BUILT, build, build_protocols  # noqa: E402
+from changes import JUDGES, draw_changes, find_alone, measure_changes  # noqa: E402
 from contest import Contestant, Search, problem_of_witness, result_of  # noqa: E402
 from damage import count_damage, format_damage, has_marks  # noqa: E402
 from mutating import BadInput  # noqa: E402
@@ -64,6 +65,7 @@ def parse_arguments() -> argparse.Namespace:
     add("--first-seed", type=positive, default=1, help="the other seeds follow it")
     add("--jobs", type=positive, default=len(os.sched_getaffinity(0)), help="searches at a time")
     add("--results", type=Path, default=BUILT / "results", help="kept here, so that a run resumes")
+    add("--judge", choices=JUDGES, action="append", help="for --changes; default: all")
     add("--json", action="store_true")
     add("--packages", action="store_true", help="print the Debian packages that it needs instead")
     add = parser.add_mutually_exclusive_group().add_argument
@@ -73,6 +75,8 @@ def parse_arguments() -> argparse.Namespace:
         help="three minutes of counted work; exit 1 if the search finds too few")
     add("--witnesses", action="store_true", help="check the witness of each bug instead")
     add("--damage", action="store_true", help="count how often differing replicas are noticed")
+    add("--changes", type=positive, metavar="N",
+        help="count how many of N guilty and N innocent changes fail next to an open bug")
     try:
         return parser.parse_args()
     except argparse.ArgumentError as error:
@@ -81,7 +85,8 @@ def parse_arguments() -> argparse.Namespace:
 
 def chosen_bugs(arguments: argparse.Namespace) -> list[Bug]:
     """With the controls, whose names end in `/none`. A selection has no sealed bug."""
-    has_controls = arguments.form is FULL and not arguments.witnesses and not arguments.damage
+    has_controls = arguments.form is FULL and not (
+        arguments.witnesses or arguments.damage or arguments.changes)
     is_whole = arguments.witnesses or (has_controls and not arguments.only)
     bugs = [bug for subject in read_subjects()
             for bug in subject.bugs + ([subject.control] if has_controls else [])
@@ -203,6 +208,12 @@ def main() -> int:
             return check_witnesses(pool, contestants[0], bugs)
         if arguments.damage:
             return measure_damage(pool, contestants, bugs, seeds_of(arguments))
+        if arguments.changes:
+            seed = arguments.first_seed
+            finds = find_alone(pool, contestants[0], bugs, seed, arguments.results)
+            measure_changes(pool, arguments.program, draw_changes(finds, arguments.changes, seed),
+                            arguments.judge or list(JUDGES), seed)
+            return 0
         return report(bugs, run_searches(pool, contestants, bugs, arguments), arguments)
     finally:
         pool.shutdown(cancel_futures=True)
