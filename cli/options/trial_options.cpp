@@ -61,7 +61,8 @@ std::vector<setting> settings_for(const application& app, const trial_options& o
         all.push_back(each);
         if (!refuses_all_excuses(each.name, each.value) || app.host_names.empty()) continue;
         for (const auto& [name, value] : strictest_parameters) {
-            if (settings_of(app, {app.name, {{name, value}}}))
+            const bool has_flag = options.delay_max && std::string_view(name) == "delay-max";
+            if (!has_flag && settings_of(app, {app.name, {{name, value}}}))
                 all.push_back({each.flag, each.argument, name, value});
         }
     }

@@ -293,7 +293,8 @@ std::optional<std::string> excused_failure(const violation& stored, const replay
     return std::nullopt;
 }
 
-/// A model passes over the commands that the system refuses, so a change that refuses all would hold.
+/// A model passes over the commands that the system refuses, so a change that refuses all would
+/// hold.
 std::optional<std::string> idle_model(const application& app, const schedule& input,
                                       const isolation_options& isolation) {
     if (std::ranges::none_of(app.commands, partita::detail::is_model_command)) return std::nullopt;

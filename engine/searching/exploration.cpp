@@ -71,7 +71,7 @@ class random_trials final : public trial_source {
                                explore_options draws) {
         const search_request& request = loop.request;
         bool is_pending = false;  // a failure has been announced, but not taken
-        draws.judges_first_start = request.judges_first_start;
+        draws.judges_first_start = request.fails_at_first_start();
         draws.is_known = [&](const schedule& failing, const trial_report& report) {
             return loop.count_if_known(failing, report);
         };

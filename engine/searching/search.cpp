@@ -39,6 +39,11 @@ class counting_runner final : public filtering_runner {
 
 }  // namespace
 
+bool search_request::fails_at_first_start() const {
+    return judges_first_start ||
+           refused_excuses::in(target.base.application).contains(excuse::first_start);
+}
+
 search_facts facts_of(const search_result& result) {
     search_facts facts = result.facts;
     facts.is_nondeterministic = result.leak.has_value();
@@ -61,11 +66,7 @@ search_loop::search_loop(const search_request& own_request, fault_plan offered)
       workers_(app(), std::move(offered), request.isolation),
       assertions_(request.store != nullptr ? request.store->assertions() : own_assertions_),
       trials_(app(), workers_, assertions_),
-      triage_(
-          request.target,
-          request.judges_first_start ||
-              refused_excuses::in(request.target.base.application).contains(excuse::first_start),
-          traced_in(workers_), result.excuses),
+      triage_(request.target, request.fails_at_first_start(), traced_in(workers_), result.excuses),
       shrinks_(request.shrinks) {
     if (request.uses_twin) workers_.expect_twin();
 }

@@ -49,6 +49,8 @@ struct search_request {
     std::function<void(const schedule&, const trial_report&)> on_failure{};
     std::function<void(std::uint64_t)> on_shrink_trial{};
 
+    /// By `judges_first_start`, or because the target refuses all excuses.
+    [[nodiscard]] bool fails_at_first_start() const;
     [[nodiscard]] bool skips_failures() const { return skipped != nullptr || base != nullptr; }
 };
 

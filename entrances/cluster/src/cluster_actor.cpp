@@ -524,17 +524,7 @@ class cluster_actor final : public operated_actor {
     }
 
     void note_exit(context& self, const program_end& end, bool is_failure) {
-        const std::string& name = host().address.name;
-        self.note(program_exit{is_failure, name + " " + end.description});
-        if (!is_failure) return;
-        attach_failure(self,
-                       resources_.has_ended_setup
-                           ? without_routine_alarm(end, resources_.routine_alarms)
-                           : end,
-                       name, name);
-        if (resources_.operations) resources_.operations->has_failed_program = true;
-        if (host().role == host_role::server && !resources_.has_acknowledged)
-            resources_.has_failed_before_acknowledging = true;
+        note_program_exit(self, host(), resources_, end, is_failure);
     }
 
     /// Also precedes the first start of a server.

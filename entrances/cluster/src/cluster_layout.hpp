@@ -77,7 +77,8 @@ struct cluster_host {
     std::vector<word_list> probes{};  ///< all must succeed before the server is ready
     bool is_faulty = false;           ///< a client that is a node like the servers
     std::vector<line_pattern> forbidden_lines{};
-    /// Those whose line names this machine. Tests may fail during a fault, so only these apply to them.
+    /// Those whose line names this machine. Tests may fail during a fault, so only these apply to
+    /// them.
     std::vector<line_pattern> forbidden_messages{};
     // A machine of several clients, or of a template, runs them as jobs in place of `program`.
     bool is_group = false;

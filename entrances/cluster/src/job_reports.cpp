@@ -12,6 +12,7 @@
 #include <partita/text/quote.hpp>
 
 #include "cluster_actor.hpp"
+#include "operations/operated_actor.hpp"
 
 namespace partita::detail {
 
@@ -46,6 +47,19 @@ program_end without_routine_alarm(program_end end, const std::set<std::string>& 
         alarms.contains(stable_words(*alarm)))
         end.failure.description = end.description;  // which has only the last lines
     return end;
+}
+
+void note_program_exit(context& self, const cluster_host& host, supervised_resources& shared,
+                       const program_end& end, bool is_failure) {
+    const std::string& name = host.address.name;
+    self.note(program_exit{is_failure, name + " " + end.description});
+    if (!is_failure) return;
+    attach_failure(self,
+                   shared.has_ended_setup ? without_routine_alarm(end, shared.routine_alarms) : end,
+                   name, name);
+    if (shared.operations) shared.operations->has_failed_program = true;
+    if (host.role == host_role::server && !shared.has_acknowledged)
+        shared.has_failed_before_acknowledging = true;
 }
 
 void add_to_description(program_end& end, const std::string& text) {

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include <partita/processes/process_actor.hpp>
+#include <partita/trials/supervision.hpp>
 
 #include "cluster_layout.hpp"
 
@@ -22,6 +23,10 @@ void keep_last_output(std::deque<std::string>& last_output, output_stream, std::
 void keep_routine_alarm(std::set<std::string>& alarms, std::string_view line);
 /// Such a line, as a warning at each start, is not the reason of an exit.
 [[nodiscard]] program_end without_routine_alarm(program_end, const std::set<std::string>& alarms);
+
+/// Notes program_exit, and attaches a failure.
+void note_program_exit(context&, const cluster_host&, supervised_resources&, const program_end&,
+                       bool is_failure);
 
 void add_to_description(program_end&, const std::string& text);
 

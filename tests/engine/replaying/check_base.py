@@ -332,7 +332,8 @@ class Actors(BaseCase):
         for program, code in (BUGGY, 0), (FIXED, 1):
             shutil.copy(program, "../base/tickets")
             self.assertEqual(self.tickets("regress", "--base=../base").returncode, code)
-            for search in ("explore", "--seed=1", "--trials=50"), ("exhaust", "--kinds=all", "--deviations=1"):
+            for search in (("explore", "--seed=1", "--trials=50"),
+                           ("exhaust", "--kinds=all", "--deviations=1")):
                 result = self.tickets(*search, "tickets", "--base=../base", "--no-save")
                 self.assertEqual(result.returncode, code, result)
 

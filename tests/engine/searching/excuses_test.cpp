@@ -20,7 +20,7 @@ TEST(refused_excuses, has_each_row_without_an_option_of_its_own) {
         const auto refused = refused_excuses::parse(each.name);
         EXPECT_EQ(refused && refused->contains(each.id), each.own_option.empty()) << each.name;
     }
-    for (const char* const each : {"", "gap,", "all", "Gap"})
+    for (const char* const each : {"", "gap,", "any", "Gap"})
         EXPECT_FALSE(refused_excuses::parse(each)) << each;
 }
 

@@ -193,6 +193,15 @@ TEST_F(call_review_test, the_run_without_faults_tells_retries_from_the_items_of_
     EXPECT_TRUE(mistakes().empty());
 }
 
+TEST_F(call_review_test, a_list_of_different_items_excuses_no_equal_attempts) {
+    const std::size_t request = begin_request();
+    fail_attempts(6, 0s);
+    answer(request, true);
+    charge_calmly(6);
+    for (logged_call& each : log_.calls) each.content = each.has_failed ? 0 : each.begin.position;
+    EXPECT_EQ(mistakes(), std::vector{tight_loop});
+}
+
 TEST_F(call_review_test, a_change_without_a_sync_may_be_a_log) {
     begin_request();
     charge(true, true);

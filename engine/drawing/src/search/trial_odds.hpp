@@ -49,8 +49,8 @@ struct trial_odds {
                                                                  bool is_for_races = false);
 /// The same for outages of the greatest scale, with a few small updates and no aim.
 [[nodiscard]] rc::Gen<std::shared_ptr<const trial_odds>> plain_odds_in(const search_space&);
-/// Whether plain trials are short and noisy instead, because replicas can lose any of their messages,
-/// and a trial has only a few commands.
+/// Whether plain trials are short and noisy instead, because replicas can lose any of their
+/// messages, and a trial has only a few commands.
 [[nodiscard]] bool has_plain_noise(const search_space&);
 
 [[nodiscard]] rc::Gen<duration> fault_length(const trial_odds&, fault_kind);

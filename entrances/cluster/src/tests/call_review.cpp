@@ -208,7 +208,7 @@ class call_reviewer {
             (request.handled || chain.attempts < endless_attempts_min))
             return;
         const std::size_t usual =
-            chain.rivals * std::max<std::size_t>(usual_.count_for(chain.last, chain.request), 1);
+            chain.rivals * std::max<std::size_t>(usual_.copies_for(chain.last, chain.request), 1);
         const bool is_tight = chain.quick_attempts / usual >= tight_attempts_min;
         if (is_tight || chain.attempts / usual >= endless_attempts_min) {
             add_finding(is_tight ? call_mistake::tight_loop : call_mistake::endless_retries, chain);

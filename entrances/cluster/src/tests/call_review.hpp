@@ -54,7 +54,8 @@ struct review_times {
     std::uint64_t first_position = 0;  ///< earlier requests are those of the set-up
     time_point now{};
     duration bound{0};  ///< a request that is open for this long never ends
-    /// Whether another review will follow the run without faults. What that may clear is only listed.
+    /// Whether another review will follow the run without faults. What that may clear is only
+    /// listed.
     bool is_preliminary = false;
     std::optional<std::uint64_t> calm_position{};  ///< where that run has begun, if it has passed
 };

@@ -14,9 +14,10 @@ struct stored_change {
     std::size_t files = 0;  ///< that were written and synced; 0 if the change may not be durable
 };
 
-/// What the callee has written while it handled the call, itself or through further calls. Leaves out
-/// the writes that the call `repeated` had made too. A write that was due anyway, because its file
-/// changes at regular times between calls, does not count as synced. Requires: both were handled.
+/// What the callee has written while it handled the call, itself or through further calls. Leaves
+/// out the writes that the call `repeated` had made too. A write that was due anyway, because its
+/// file changes at regular times between calls, does not count as synced. Requires: both were
+/// handled.
 [[nodiscard]] std::optional<stored_change> change_during(const call_log&, std::size_t call,
                                                          std::optional<std::size_t> repeated = {});
 

@@ -74,6 +74,8 @@ class tests_actor final : public operated_actor {
     void start(context& self) override {
         boot_once(self);
         last_output_.clear();
+        plain_match_.reset();
+        indented_match_.reset();
         tracker_.begin_run(self.now());
         self.note(program_start{name()});
         start_program(self);
@@ -87,9 +89,10 @@ class tests_actor final : public operated_actor {
             tracker_.add(std::move(*report), self.now());
         } else if (!suite || line != engine::suites::plugin_body) {
             keep_last_output(last_output_, stream, line);
-            // A runner indents the source of a failed test, which has the messages of other assertions.
-            if (line.find_first_of(" \t>") != 0) check_message(self, line);
-            if (!indented_match_ && is_forbidden(line)) indented_match_ = line;
+            // A runner indents the source of a failed test, which has the messages of other
+            // assertions.
+            auto& match = line.find_first_of(" \t>") == 0 ? indented_match_ : plain_match_;
+            if (!match && is_forbidden(line)) match = line;
         }
         if (options_.logs) self.note(program_output{std::string(line)});
     }
@@ -107,14 +110,14 @@ class tests_actor final : public operated_actor {
     }
 
     void check_messages(context& self, const program_failure& failure) {
-        const std::optional<std::string> line = std::exchange(indented_match_, std::nullopt);
-        if (line && failure.errors.empty()) check_message(self, *line);
+        if (plain_match_) check_message(self, *plain_match_);
+        if (indented_match_ && failure.errors.empty()) check_message(self, *indented_match_);
         for (const std::string& each : test_messages_of(failure)) check_message(self, each);
         for (const reported_error& each : failure.errors) check_message(self, each.message);
     }
 
     void on_end(context& self, const program_end& end) override {
-        check_messages(self, end.failure);
+        if (end.status != 0) check_messages(self, end.failure);
         const program_end whole = with_last_output(end, last_output_);
         test_tracker::run_result run = tracker_.end_run(end.status == 0);
         if (!options_.host.suite) run.skipped_tests.clear();
@@ -163,6 +166,7 @@ class tests_actor final : public operated_actor {
     std::deque<std::string> last_output_;
     test_tracker tracker_;
     std::optional<std::string> indented_match_;  // of a forbidden message, in this run
+    std::optional<std::string> plain_match_;     // the same
     bool has_forbidden_message_ = false;
     bool is_booted_ = false;
     bool has_run_ = false;

@@ -16,14 +16,15 @@ void usual_calls::add(std::size_t call, std::size_t request, bool has_rivals) {
     call_list& group = groups_[{request, own.callee, own.name}];
     group.push_back(call);
     if (!is_calm(request)) return;
-    std::size_t& count = counts_[{log_.calls[request].name, own.callee, own.name}];
-    count = std::max(count, group.size());
+    call_counts& count = counts_[{log_.calls[request].name, own.callee, own.name}];
+    count.all = std::max(count.all, group.size());
+    count.copies = std::max(count.copies, ++copies_[{request, own.content}]);
 }
 
-std::size_t usual_calls::count_for(std::size_t call, std::size_t request) const {
+usual_calls::call_counts usual_calls::counts_for(std::size_t call, std::size_t request) const {
     const auto count =
         counts_.find({log_.calls[request].name, log_.calls[call].callee, log_.calls[call].name});
-    return count == counts_.end() ? 0 : count->second;
+    return count == counts_.end() ? call_counts{} : count->second;
 }
 
 std::size_t usual_calls::files_for(std::size_t call) const {
@@ -68,7 +69,9 @@ std::optional<call_finding> usual_calls::surplus_attempts(std::size_t request,
 std::optional<call_finding> usual_calls::surplus_effect(std::size_t request,
                                                         const call_list& calls) const {
     const std::size_t usual = count_for(calls.front(), request);
-    if (usual == 0 || calls.size() <= usual) return std::nullopt;
+    // A request that fails may undo its effect with a further call.
+    if (usual == 0 || calls.size() <= usual || !log_.calls[request].is_accepted)
+        return std::nullopt;
     const std::size_t files_min = std::max<std::size_t>(files_for(calls.front()), 1);
     std::optional<std::size_t> lost;  // the last call whose caller has not learned of its effect
     std::size_t effects = 0;
@@ -78,6 +81,8 @@ std::optional<call_finding> usual_calls::surplus_effect(std::size_t request,
         if (!each.is_accepted || !each.end || each.handled.value().position > each.end->position)
             continue;
         const std::optional<stored_change> change = change_during(log_, index, lost);
+        // A true repetition has settled it. The first request may do more than later ones.
+        if (lost && !each.has_failed && log_.calls[*lost].content == each.content) lost.reset();
         if (!change || change->files < files_min) continue;
         if (++effects > usual && lost) {
             return call_finding{.mistake = call_mistake::synced_twice,
