@@ -75,11 +75,16 @@ bool driver::run_drawn(const prepared_command& written) try {
 /// before each step of a model's command. Only a success that is new for that command is progress.
 bool driver::bound_retries() {
     constexpr std::size_t steps_min = 16;     // fewer may only have waited for long
-    constexpr std::size_t steps_max = 5'000;  // a call may take no time
+    constexpr std::size_t steps_max = 1'000;  // a call may take no time
     if (!retries_ || !is_within_step_) return true;
     retry_watch& watch = *retries_;
     const partita::history& calls = output.history;
-    if (calls.size() <= watch.first_call) return true;
+    if (calls.size() <= watch.first_call) {
+        if (++watch.steps < steps_max) return true;
+        set_verdict(verdict::inconclusive,
+                    {"bounds", "command bound", "a command of the model only waits"});
+        return false;
+    }
     const operation& last = calls.back();
     const bool is_success = last.response.kind == response_kind::ok;
     if (is_success && watch.successes.emplace(to_text(last.command), last.response.value).second) {
