@@ -49,13 +49,8 @@ std::string key_of(schedule input, const counterexample& finding) {
     const parameter_names fixed = origin_of(finding).fixed_parameters.value();
     std::erase_if(input.application.parameters,
                   [&](const auto& it) { return !fixed.contains(it.first); });
-    // A stall has no measured window, and a gate runs no trial, so its function stands for that.
-    std::set<std::string> functions;
-    for (const deviation& each : input.deviations) {
-        if (const std::optional<thread_site> site = thread_site_of(each.site.parts()))
-            functions.emplace(function_of_place(site->place));
-    }
-    return signature_of({input.application, {}, {}}, finding.violation) + joined(functions);
+    return signature_of({input.application, {}, {}}, finding.violation) +
+           joined(stalled_functions(input));
 }
 
 bool is_among(const known_failures& earlier, const counterexample& found) {

@@ -10,6 +10,7 @@
 #include <engine/replaying/failure_needs.hpp>
 #include <engine/replaying/files.hpp>
 #include <engine/replaying/known_bugs.hpp>
+#include <engine/replaying/stored_inputs.hpp>
 #include <entrances/suites/test_place.hpp>
 #include <entrances/suites/test_suite.hpp>
 #include <partita/schedules/codec.hpp>
@@ -174,6 +175,19 @@ class base_checkout final : public base_build {
                });
     }
 
+    /// The neighbours of a race have stalls anywhere, and so find any race with that symptom.
+    /// Unless the change has renamed their function, a stall in another one is no close neighbour.
+    [[nodiscard]] bool is_other_race(const replayed& present, const replayed& old) const {
+        const std::set<std::string> here = stalled_functions(present.outcome.replayed);
+        const std::set<std::string> there = stalled_functions(old.outcome.replayed);
+        if (here.empty() || there.empty() || std::ranges::find_first_of(here, there) != here.end())
+            return false;
+        return std::ranges::all_of(there, [&](const std::string& it) {
+            return trial_files_contain(present.app.value(), present.outcome.replayed,
+                                       it.substr(it.find_last_of(":.") + 1), options_.isolation);
+        });
+    }
+
     [[nodiscard]] bool fails_alike(const stored_schedule& input, const replayed& present,
                                    const replayed& old) const {
         if (!old.reproduces()) return false;
@@ -193,6 +207,7 @@ class base_checkout final : public base_build {
             if (has_same_words) return has_test(failing);
             return fault_count(failing) != 0 && holds({failing.application, failing.steps, {}});
         }
+        if (is_other_race(present, old)) return false;
         if (is_same_bug(needs, old_needs)) return true;
         if (!input.finding || old.outcome.fit != replay_fit::exact ||
             present.outcome.fit != replay_fit::exact)

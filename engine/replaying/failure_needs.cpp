@@ -7,6 +7,7 @@
 #include <engine/replaying/stored_inputs.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/kind.hpp>
+#include <partita/faults/thread_site.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/secrets.hpp>
 #include <partita/trials/host_names.hpp>
@@ -309,6 +310,15 @@ failure_needs measured_needs(const application& app, const schedule& failing,
     if (may_end_process(report)) return finder.needs().without_windows();  // a hang takes seconds
     finder.measure(trials);
     return finder.needs();
+}
+
+std::set<std::string> stalled_functions(const schedule& input) {
+    std::set<std::string> functions;
+    for (const deviation& each : input.deviations) {
+        if (const std::optional<thread_site> site = thread_site_of(each.site.parts()))
+            functions.emplace(function_of_place(site->place));
+    }
+    return functions;
 }
 
 std::string faults_text(const failure_needs& needs) {

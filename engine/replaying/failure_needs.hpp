@@ -49,6 +49,9 @@ struct failure_needs {
 [[nodiscard]] failure_needs measured_needs(const application&, const schedule& failing,
                                            const trial_report&, runner&);
 
+/// A stall has no measured window, so its function stands for that.
+[[nodiscard]] std::set<std::string> stalled_functions(const schedule&);
+
 /// The key of counterexample::inputs that holds the result of faults_text().
 inline constexpr const char* needs_input = "needs";
 /// One line for each fault: its kind, target, window and places.

@@ -228,6 +228,12 @@ class Searches(BaseCase):
         build(".", RACE.format("income"), "visitors++;")
         self.assertIn("income == 2", self.change(1))
 
+    def test_a_race_in_another_function_is_new_although_it_breaks_the_same_assertion(self) -> None:
+        for directory, update in ("../base", ATOMIC), (".", RACE):
+            build(directory, RACE, "void pay(void) { " + update + " } pay();",
+                  checks=("visitors + income - 2",))
+        self.assertIn("at pay", self.change(1))
+
     def test_a_test_that_always_fails_on_the_base_excuses_no_race(self) -> None:
         build("../base", checks=("other",))
         build(".", RACE)
