@@ -12,9 +12,13 @@ constexpr std::int64_t plain_rounds = odds::rounds_max / 2;
 
 std::uint64_t plain_share(const search_space& space, std::uint64_t work, const shape_counts& own,
                           std::uint64_t work_per_dense_fault) {
-    // Dense trials must first show the types of message that only a fault causes.
-    if (space.times_work() && has_plain_noise(space))
-        return std::cmp_less(work, 2 * odds::reading_credit) ? 0 : odds::dense_share / 2;
+    if (space.times_work() && has_plain_noise(space)) {
+        // Dense trials must first show the types of message that only a fault causes. Plain ones
+        // vary little, so they find soon what they can.
+        if (std::cmp_less(work, 3 * odds::reading_credit)) return 0;
+        return std::cmp_less(work, odds::early_work) ? 2 * odds::dense_share
+                                                     : odds::dense_share / 2;
+    }
     if (!space.times_work() || !space.offer.is_replicated()) return 0;
     // Trials with a bare majority wait for each election, so they come first if they are allowed.
     const bool lacks_swaps = space.offer.servers.size() > 2 && space.minority() == 0;
