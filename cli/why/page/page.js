@@ -43,8 +43,9 @@ let drawnArea = "";  // what draw() last covered; empty after the rows change
 
 /** @param {TraceEvent} event */
 function sentence({ kind, connection, text, content }) {
-  // The fields of a note that has its own words are in the panel.
-  if (kind === "note" && text.endsWith(":") && /^\w+\{/.test(content)) return text.slice(0, -1);
+  // Only the panel and the greatest detail show the fields of a note that has its own words.
+  const hasWords = kind === "note" && text.endsWith(":") && /^\w+\{/.test(content);
+  if (hasWords && detailChoice.selectedIndex < 2) return text.slice(0, -1);
   return `${connection ? `[${connection}]` : ""} ${text} ${content}`.trim();
 }
 /** @param {number} ns */
