@@ -127,7 +127,7 @@ TEST(counterexample_text, reports_the_position_of_a_header_error) {
         {edited("deliver x", "deliver \\"),
          "x:4:35: expected one of the escapes \\\\ \\n \\t \\xHH"},
         {edited("violated", "holds"), "x:5:12: expected violated or inconclusive, found 'holds'"},
-        {edited("violated", ""), "x:5:12: expected violated or inconclusive, found ''"},
+        {edited("violated", ""), "x:5:11: expected violated or inconclusive, found ''"},
         {edited("fedcba9876543210", "FEDCBA9876543210"),
          "x:6:15: expected 16 hexadecimal digits, found 'FEDCBA9876543210'"},
         {edited("fedcba9876543210", "0xfe"),

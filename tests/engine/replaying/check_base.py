@@ -230,7 +230,7 @@ class Searches(BaseCase):
 
     def test_a_race_in_another_function_is_new_although_it_breaks_the_same_assertion(self) -> None:
         for directory, update in ("../base", ATOMIC), (".", RACE):
-            build(directory, RACE, "void pay(void) { " + update + " } pay();",
+            build(directory, RACE, "void pay(void) {{ " + update + " }} pay();",
                   checks=("visitors + income - 2",))
         self.assertIn("at pay", self.change(1))
 
