@@ -199,7 +199,7 @@ TEST_F(call_review_test, a_list_of_different_items_excuses_no_equal_attempts) {
     answer(request, true);
     charge_calmly(6);
     for (logged_call& each : log_.calls) each.content = each.has_failed ? 0 : each.begin.position;
-    EXPECT_EQ(mistakes(), std::vector{tight_loop});
+    EXPECT_EQ(mistakes(), (std::vector{quick_retry, tight_loop}));
 }
 
 TEST_F(call_review_test, a_change_without_a_sync_may_be_a_log) {

@@ -6,6 +6,7 @@
 #include <rapidcheck.h>
 
 #include <partita/faults/kind.hpp>
+#include <partita/text/duration.hpp>
 
 namespace partita::detail {
 namespace {
