@@ -227,10 +227,11 @@ test_findings test_search::run_once(bool tries_other_seeds) const {
         return test_.reported_name.empty() ? !names.empty() : names.contains(test_.reported_name);
     };
     const runner_report& reported = findings.reported;
+    findings.is_skipped =
+        first.verdict == verdict::violated && count_if_known(target.base, first, findings.excuses);
+    if (findings.is_skipped) return findings;
     if (first.verdict == verdict::inconclusive) {
         findings.failures = {failure_with(test_status::unsupported, target.base, first)};
-    } else if (first.violation && count_if_known(target.base, first, findings.excuses)) {
-        findings.is_skipped = true;
     } else if (first.verdict == verdict::violated && !test_.reported_name.empty() &&
                has_test(reported.passed) && !reported.failed.empty()) {
         findings.failures = {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <partita/schedules/codec.hpp>
 #include <partita/schedules/excuses.hpp>
 
 #include "driver.hpp"
