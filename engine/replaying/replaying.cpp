@@ -18,6 +18,7 @@
 #include <engine/wording/outcome_text.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/schedules/codec.hpp>
+#include <partita/schedules/excuse_rules.hpp>
 #include <partita/schedules/excuses.hpp>
 #include <partita/text/assert.hpp>
 #include <partita/text/legible.hpp>
@@ -280,6 +281,8 @@ std::optional<std::string> excused_failure(const violation& stored, const replay
         if (each.id == excuse::uncertain_model && !result.outcome.trace_changed)
             return "the trial is the stored one, but a command of the model is not checked";
         if (!excuse_row_of(each.id).own_option.empty() || !tried.insert(each.id).second) continue;
+        // Without such help, a correct system fails too.
+        if (is_routine_help(each.id)) continue;
         const std::string name(to_text(each.id));
         schedule strict = result.outcome.replayed;
         std::string& refused = strict.application.parameters[std::string(no_excuse_parameter)];
