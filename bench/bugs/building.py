@@ -63,31 +63,33 @@ def original_source(subject: Subject) -> Path:
     return source
 
 
-def mutated_source(subject: Subject) -> Path:
+def mutated_source(subject: Subject, root: Path, header: str) -> Path:
     """Writes only the files that differ, so that the next build is short."""
     original = original_source(subject)
-    source = BUILT / "sources" / original.name
+    source = root / "sources" / original.name
     if not source.exists():
         shutil.copytree(original, source, symlinks=True)
     for name in sorted({edit.file for edit in subject.edits} | {
             str(it.relative_to(original)) for it in original.rglob("*") if it.is_file()}):
         text = (original / name).read_bytes().decode(ENCODING)
-        content = mutated(text, [it for it in subject.edits if it.file == name]).encode(ENCODING)
+        edits = [it for it in subject.edits if it.file == name]
+        content = ((header if edits else "") + mutated(text, edits)).encode(ENCODING)
         if not (source / name).exists() or (source / name).read_bytes() != content:
             (source / name).write_bytes(content)
     return source
 
 
-def folder_of(subject: Subject) -> Path:
+def folder_of(subject: Subject, root: Path = BUILT) -> Path:
     """Has the subject's files and programs. Its searches run there."""
-    return BUILT / "subjects" / subject.name
+    return root / "subjects" / subject.name
 
 
-def build(subject: Subject) -> None:
-    folder = folder_of(subject)
+def build(subject: Subject, root: Path = BUILT, header: str = "") -> None:
+    """Each file that has an edit begins with the header."""
+    folder = folder_of(subject, root)
     shutil.copytree(subject.folder, folder, dirs_exist_ok=True)
     if (folder / "Makefile").exists():
-        source = str(mutated_source(subject)) if subject.source else ""
+        source = str(mutated_source(subject, root, header)) if subject.source else ""
         output_of("make", folder=folder, SOURCE=source, COMMON=str(SUBJECTS / "common"))
 
 

@@ -1,22 +1,27 @@
 """Uses mutants as changes of a project that has an open bug, and counts which are blocked."""
 
+import json
 import random
 import re
 import shutil
 import subprocess
 import tempfile
 from concurrent.futures import Executor
-from dataclasses import dataclass
-from itertools import cycle, permutations
+from dataclasses import dataclass, replace
+from itertools import cycle, groupby, permutations
 from pathlib import Path
 
-from building import folder_of
-from contest import INCONCLUSIVE, VIOLATED, Contestant, Result, Search, result_of
+from building import BUILT, build, folder_of
+from contest import HOLDS, INCONCLUSIVE, VIOLATED, Contestant, Result, Search, result_of
 from mutating import BadInput
+from searching import result_file, save_result
 from subjects import BUDGETS, Bug
 
 SECONDS = BUDGETS["mutants"]
+BUILDS = BUILT / "changes"
 FILE = "test.cluster"
+LIMITS = "--jobs=1", "--watchdog=1m"
+TRUE, FALSE = "(1 == 1)", "(1 == 0)"  # in the language of each subject
 JUDGES = ("base", "skip-known", "gate", "regress")
 SERVER = r"(?m)^(node [\w-]+:) "
 
@@ -26,8 +31,7 @@ def before_server(command: str) -> tuple[str, str]:
 
 
 # Each is a pattern of the cluster file and its replacement.
-INNOCENT = {
-    "a comment": (r"\A", "# Reviewed.\n"),
+FILE_EDITS = {
     "a new variable": (r"(?m)^env MUTANTS", "env REGION=north MUTANTS"),
     "a line of output": before_server("echo starting"),
     "a slower start": before_server("sleep 0.05"),
@@ -36,14 +40,20 @@ INNOCENT = {
     "another directory": (r"(?m)^(node [\w-]+: .*?)(\./|(?=lib/))", r"\1./bin/"),
     "a slower client": (r"(?m)^adapter: (.*)", r"adapter: sh -c 'sleep 0.01; exec \1'"),
 }
+MOVED_LINES, LESS_CODE = "moved lines", "dead code removed"
+INNOCENT = [MOVED_LINES, LESS_CODE, *FILE_EDITS]
 
 
 @dataclass(frozen=True)
 class Change:
     sort: str  # "equal symptoms", "other symptoms" or "innocent"
     open_bug: Bug
-    edit: str  # a second mutant, or a key of INNOCENT
+    edit: str  # a second mutant, or one of INNOCENT
     seed: int
+
+    @property
+    def name(self) -> str:
+        return f"{self.open_bug.name} with {self.edit}"
 
 
 def draw_changes(finds: list[tuple[Bug, Result]], count: int, seed: int) -> list[Change]:
@@ -60,45 +70,95 @@ def draw_changes(finds: list[tuple[Bug, Result]], count: int, seed: int) -> list
                       for index, edit in zip(range(count), cycle(INNOCENT))]
 
 
-def check_out(folder: Path, bug: Bug, edit: str = "") -> None:
-    """The mutants are no parameter here, so no schedule can carry them into the other checkout."""
-    shutil.copytree(folder_of(bug.subject), folder)
+def build_of(bug: Bug, edit: str) -> Path:
+    """Compiles the mutants in, unless an earlier run has. One at a time for each subject."""
+    subject, edit = bug.subject, "" if edit in FILE_EDITS else edit
+    folder = BUILDS / subject.digest[:8] / "+".join(sorted([bug.own_name, edit]))
+    if folder.exists():
+        return folder
+
+    def constant_for(switch: str) -> str:
+        if any(f'"{name}"' in switch for name in (bug.own_name, edit)):
+            return TRUE
+        return FALSE if edit == LESS_CODE else switch
+
+    edits = [replace(it, switch=constant_for(it.switch)) for it in subject.edits]
+    build(replace(subject, edits=edits), BUILDS, "\n" * 7 if edit == MOVED_LINES else "")
+    shutil.copytree(folder_of(subject, BUILDS), f"{folder}.part", dirs_exist_ok=True)
+    return Path(f"{folder}.part").rename(folder)
+
+
+def build_changes(changes: list[Change]) -> None:
+    for each in changes:
+        build_of(each.open_bug, "")
+        build_of(each.open_bug, each.edit)
+
+
+def check_out(folder: Path, bug: Bug, edit: str = "") -> Path:
+    shutil.copytree(build_of(bug, edit), folder)
     (folder / "bin").symlink_to(".")
-    names = bug.own_name + (f",{edit}" if edit in bug.subject.bug_names else "")
-    text = (folder / FILE).read_text().replace("param MUTANTS=none\n", "")
-    text = text.replace("${MUTANTS}", names)
-    (folder / FILE).write_text(re.sub(*INNOCENT[edit], text) if edit in INNOCENT else text)
+    if edit in FILE_EDITS:
+        text, count = re.subn(*FILE_EDITS[edit], (folder / FILE).read_text())
+        if count == 0:
+            raise BadInput(f"{edit}: does not fit {bug.subject.name}")
+        (folder / FILE).write_text(text)
+    return folder
 
 
-def exit_code(program: Path, folder: Path, *words: str) -> int:
+def call(program: Path, folder: Path, *words: str) -> "subprocess.CompletedProcess[str]":
     result = subprocess.run([program, *words], cwd=folder, stdin=subprocess.DEVNULL,
                             capture_output=True, text=True)
-    if result.returncode not in (0, VIOLATED, INCONCLUSIVE):
+    if result.returncode not in (HOLDS, VIOLATED, INCONCLUSIVE):
         raise BadInput(f"{' '.join(words)} has failed: {result.stderr}")
-    return result.returncode
+    return result
 
 
-def judge_change(program: Path, change: Change, judges: list[str], seed: int) -> dict[str, int]:
-    """The exit code of each. A search with that seed finds the open bug."""
-    limits = "--jobs=1", "--watchdog=1m"
-    search = "explore", FILE, *limits, f"--budget={SECONDS}s"
-    commands = {"base": (*search, f"--seed={change.seed}", "--no-save", "--base=../base"),
-                "skip-known": (*search, f"--seed={change.seed}", "--no-save", "--skip-known"),
-                "gate": ("campaign", "gate", "night.db", "--baseline=partita.db"),
-                "regress": ("regress", *limits)}
-    with tempfile.TemporaryDirectory() as name:
-        base, head = Path(name) / "base", Path(name) / "head"
-        check_out(base, change.open_bug)
-        check_out(head, change.open_bug, change.edit)
-        if judges != ["base"]:
-            if exit_code(program, base, *search, f"--seed={seed}") != VIOLATED:
-                return {}
-            shutil.copy(base / "partita.db", head)
-        if "gate" in judges:
-            (head / "night.campaign").write_text(
-                f"explore {FILE} --keep-going --seeds {change.seed}..{change.seed} --trials 100\n")
-            exit_code(program, head, "campaign", "run", "night.campaign", *limits)
-        return {it: exit_code(program, head, *commands[it]) for it in JUDGES if it in judges}
+@dataclass(frozen=True)
+class Judging:
+    program: Path
+    store: Path
+    seed: int  # with which the search has found each mutant alone
+
+    def corpus_of(self, bug: Bug) -> Path:
+        """Has one counterexample of the bug, as a project that knows it would."""
+        file = result_file(self.store, self.program, bug.name,
+                           [bug.subject.digest, self.seed]).with_suffix(".db")
+        if not file.exists():
+            with tempfile.TemporaryDirectory() as name:
+                base = check_out(Path(name) / "base", bug)
+                search = call(self.program, base, "explore", FILE, *LIMITS, f"--seed={self.seed}",
+                              f"--budget={10 * SECONDS}s")
+                if search.returncode != VIOLATED:
+                    raise BadInput(f"the search does not find {bug.name} in its own build")
+                file.parent.mkdir(parents=True, exist_ok=True)
+                shutil.move(base / "partita.db", file)
+        return file
+
+    def run(self, judge: str, change: Change, folder: Path) -> "subprocess.CompletedProcess[str]":
+        head = check_out(folder / "head", change.open_bug, change.edit)
+        search = "explore", FILE, *LIMITS, f"--budget={SECONDS}s", f"--seed={change.seed}"
+        if judge == "base":
+            base = check_out(folder / "base", change.open_bug)
+            return call(self.program, head, *search, f"--base={base}")
+        shutil.copy(self.corpus_of(change.open_bug), head / "partita.db")
+        if judge == "skip-known":
+            return call(self.program, head, *search, "--skip-known")
+        if judge == "regress":
+            return call(self.program, head, "regress", *LIMITS)
+        (head / "night.campaign").write_text(
+            f"explore {FILE} --keep-going --seeds {change.seed}..{change.seed} --trials 100\n")
+        call(self.program, head, "campaign", "run", "night.campaign", *LIMITS)
+        return call(self.program, head, "campaign", "gate", "night.db", "--baseline=partita.db")
+
+    def exit_code_of(self, judge: str, change: Change) -> int:
+        """The store also keeps the output."""
+        file = result_file(self.store, self.program, f"{judge}/{change.name}",
+                           [change.open_bug.subject.digest, change.seed, self.seed])
+        if not file.exists():
+            with tempfile.TemporaryDirectory() as name:
+                result = self.run(judge, change, Path(name))
+            save_result(file, {"code": result.returncode, "output": result.stdout})
+        return int(json.loads(file.read_text(encoding="utf-8"))["code"])
 
 
 def find_alone(pool: Executor, contestant: Contestant, bugs: list[Bug], seed: int,
@@ -111,16 +171,19 @@ def find_alone(pool: Executor, contestant: Contestant, bugs: list[Bug], seed: in
     return finds
 
 
-def measure_changes(pool: Executor, program: Path, changes: list[Change], judges: list[str],
-                    seed: int) -> None:
-    futures = [pool.submit(judge_change, program, it, judges, seed) for it in changes]
+def measure_changes(pool: Executor, judging: Judging, changes: list[Change],
+                    judges: list[str]) -> None:
+    by_subject = groupby(sorted(changes, key=lambda it: it.name), lambda it: it.open_bug.subject)
+    list(pool.map(build_changes, [list(group) for _, group in by_subject]))
+    if judges != ["base"]:
+        open_bugs = {it.open_bug.name: it.open_bug for it in changes}
+        list(pool.map(judging.corpus_of, open_bugs.values()))
+    futures = [(judge, it, pool.submit(judging.exit_code_of, judge, it)) for judge in judges
+               for it in changes if judge != "regress" or it.sort == "innocent"]
     codes: dict[tuple[str, str], list[int]] = {}
-    for change, future in zip(changes, futures):
-        text = ", ".join(f"{judge} {code}" for judge, code in future.result().items())
-        print(f"{change.open_bug.name} with {change.edit} ({change.sort}): "
-              f"{text or 'the open bug was not found'}", flush=True)
-        for judge, code in future.result().items():
-            codes.setdefault((judge, change.sort), []).append(code)
-    for (judge, sort), own in sorted(codes.items()):
+    for judge, change, future in futures:
+        print(f"{judge}: {change.name} ({change.sort}): exit {future.result()}", flush=True)
+        codes.setdefault((judge, change.sort), []).append(future.result())
+    for (judge, sort), own in codes.items():
         print(f"{judge}, {sort}: {own.count(VIOLATED)} of {len(own)} fail, "
               f"{own.count(INCONCLUSIVE)} inconclusive")

@@ -17,7 +17,7 @@ from pathlib import Path
 sys.path.insert(1, str(Path(__file__).resolve().parents[1]))
 
 from building import BUILT, build, build_protocols  # noqa: E402
-from changes import JUDGES, draw_changes, find_alone, measure_changes  # noqa: E402
+from changes import JUDGES, Judging, draw_changes, find_alone, measure_changes  # noqa: E402
 from contest import Contestant, Search, problem_of_witness, result_of  # noqa: E402
 from damage import count_damage, format_damage, has_marks  # noqa: E402
 from mutating import BadInput  # noqa: E402
@@ -211,8 +211,9 @@ def main() -> int:
         if arguments.changes:
             seed = arguments.first_seed
             finds = find_alone(pool, contestants[0], bugs, seed, arguments.results)
-            measure_changes(pool, arguments.program, draw_changes(finds, arguments.changes, seed),
-                            arguments.judge or list(JUDGES), seed)
+            measure_changes(pool, Judging(arguments.program, arguments.results, seed),
+                            draw_changes(finds, arguments.changes, seed),
+                            arguments.judge or list(JUDGES))
             return 0
         return report(bugs, run_searches(pool, contestants, bugs, arguments), arguments)
     finally:
