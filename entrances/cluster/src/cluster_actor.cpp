@@ -435,7 +435,7 @@ class cluster_actor final : public operated_actor {
         check_line(self, line);
         if (host().role == host_role::server && options_.waits_for_setup &&
             !options_.has_start_sites && !resources_.has_ended_setup)
-            keep_routine_alarm(resources_.routine_alarms, line);
+            keep_routine_line(resources_.routine_lines, line);
         if (host().role != host_role::server && options_.prints_history &&
             stream == output_stream::standard_output &&
             (!host().may_print_logs || is_history_event(line))) {
@@ -452,11 +452,12 @@ class cluster_actor final : public operated_actor {
         const bool is_killed = !is_program_running() || end.follows_program ||
                                (has_lost_child_ && end.failure.signal == "SIGKILL");
         if ((has_crashed(end) || !is_killed) && !(is_excused && grant(excuse::disk_exit)))
-            note_exit(self, end, true);
+            note_exit(self, without_routine_lines(end, resources_), true);
         server_->on_end(self, job, end);
     }
 
-    void on_end(context& self, const program_end& end) override {
+    void on_end(context& self, const program_end& whole) override {
+        const program_end end = without_routine_lines(whole, resources_);
         const bool is_server = host().role == host_role::server;
         const bool has_lost_child = has_lost_child_;
         const bool is_excused =
@@ -504,7 +505,8 @@ class cluster_actor final : public operated_actor {
             has_crashed(end) && !(follows_disk_error && grant(excuse::disk_exit));
         self.note(program_killed{end.description});
         was_ended_by_fault_ = !state().is_held;
-        if (is_failure || host().is_faulty) note_exit(self, end, is_failure);
+        if (is_failure || host().is_faulty)
+            note_exit(self, without_routine_lines(end, resources_), is_failure);
         if (server_) server_->on_end(self, adapter_server::program, end);
     }
 

@@ -16,13 +16,23 @@
 
 namespace partita::detail {
 
+namespace {
+
+constexpr std::size_t quoted_bytes_max = 200;
+
+std::string quoted_words(std::string_view line) {
+    line.remove_prefix(std::min(line.find_first_not_of(" \t"), line.size()));
+    return stable_words(line.substr(0, quoted_bytes_max));
+}
+
+}  // namespace
+
 void keep_last_output(std::deque<std::string>& last_output, output_stream stream,
                       std::string_view line) {
     constexpr std::size_t lines_max = 3;
-    constexpr std::size_t line_bytes_max = 200;
     // The description of the job's end has the last lines of standard error.
     if (stream != output_stream::standard_output || line.empty()) return;
-    last_output.push_back(without_controls(line, line_bytes_max));
+    last_output.push_back(without_controls(line, quoted_bytes_max));
     if (last_output.size() > lines_max) last_output.pop_front();
 }
 
@@ -33,19 +43,37 @@ program_end with_last_output(program_end end, const std::deque<std::string>& las
     return end;
 }
 
-void keep_routine_alarm(std::set<std::string>& alarms, std::string_view line) {
-    constexpr std::size_t alarms_max = 256;
-    constexpr std::size_t line_bytes_max = 1'024;  // as in program_failure::lines
-    line = line.substr(0, line_bytes_max);
-    if (alarms.size() < alarms_max && speaks_of_failure(line)) alarms.insert(stable_words(line));
+void keep_routine_line(std::set<std::string>& routine, std::string_view line) {
+    constexpr std::size_t lines_max = 1'024;
+    if (routine.size() == lines_max) return;
+    if (std::string words = quoted_words(line); !words.empty()) routine.insert(std::move(words));
 }
 
-program_end without_routine_alarm(program_end end, const std::set<std::string>& alarms) {
-    const std::vector<std::string>& lines = end.failure.lines;
+program_end without_routine_lines(program_end end, const supervised_resources& shared) {
+    constexpr std::ptrdiff_t lines_max = 3;
+    program_failure& failure = end.failure;
+    const std::string words = stable_words(failure.description);
+    const auto is_quoted = [&](const std::string& it) { return words.find(it) != words.npos; };
+    if (!shared.has_ended_setup || failure.lines.empty() ||
+        std::ranges::none_of(shared.routine_lines, is_quoted))
+        return end;
+    std::vector<std::string> lines;
+    for (const std::string& each : failure.lines) {
+        if (!shared.routine_lines.contains(quoted_words(each)))
+            lines.push_back(without_controls(each, quoted_bytes_max));
+    }
+    // A clean-up may follow the line that gives the reason.
     const auto alarm = std::find_if(lines.rbegin(), lines.rend(), speaks_of_failure);
-    if (end.failure.errors.empty() && alarm != lines.rend() &&
-        alarms.contains(stable_words(*alarm)))
-        end.failure.description = end.description;  // which has only the last lines
+    const auto first = lines.end() - std::min(std::ssize(lines), lines_max);
+    if (alarm != lines.rend() && alarm.base() <= first) *first = *alarm;
+    lines.erase(lines.begin(), first);
+
+    failure.description = failure.exit_code
+                              ? "exited with code " + std::to_string(*failure.exit_code)
+                              : "was killed by " + failure.signal;
+    if (const std::string errors = errors_text(failure.errors); !errors.empty())
+        failure.description += (failure.errors[0].format == backtrace_format ? " " : ": ") + errors;
+    if (!lines.empty()) failure.description += "; its last unusual output: " + joined(lines, " | ");
     return end;
 }
 
@@ -54,9 +82,7 @@ void note_program_exit(context& self, const cluster_host& host, supervised_resou
     const std::string& name = host.address.name;
     self.note(program_exit{is_failure, name + " " + end.description});
     if (!is_failure) return;
-    attach_failure(self,
-                   shared.has_ended_setup ? without_routine_alarm(end, shared.routine_alarms) : end,
-                   name, name);
+    attach_failure(self, end, name, name);
     if (shared.operations) shared.operations->has_failed_program = true;
     if (host.role == host_role::server && !shared.has_acknowledged)
         shared.has_failed_before_acknowledging = true;

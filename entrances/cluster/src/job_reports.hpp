@@ -20,9 +20,10 @@ void keep_last_output(std::deque<std::string>& last_output, output_stream, std::
 [[nodiscard]] program_end with_last_output(program_end, const std::deque<std::string>& last_output);
 
 /// For the set-up, whose lines each trial without faults prints too.
-void keep_routine_alarm(std::set<std::string>& alarms, std::string_view line);
-/// Such a line, as a warning at each start, is not the reason of an exit.
-[[nodiscard]] program_end without_routine_alarm(program_end, const std::set<std::string>& alarms);
+void keep_routine_line(std::set<std::string>& routine, std::string_view line);
+/// Such a line, as a warning at each start, is not the reason of an exit. Changes only the
+/// description of the failure, because the rest is part of traces and identities.
+[[nodiscard]] program_end without_routine_lines(program_end, const supervised_resources&);
 
 /// Notes program_exit, and attaches a failure.
 void note_program_exit(context&, const cluster_host&, supervised_resources&, const program_end&,

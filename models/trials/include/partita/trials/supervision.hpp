@@ -89,8 +89,8 @@ struct supervised_resources : trial_resources {
     /// The servers that have done their work during the set-up and exited. They stay down.
     std::set<node_id> finished{};
     bool has_ended_setup = false;
-    /// The stable words of the lines about failures that servers have printed before that.
-    std::set<std::string> routine_alarms{};
+    /// The stable words of the lines that servers have printed before that.
+    std::set<std::string> routine_lines{};
     /// The declared ports on which each container has listened, and whether it does now.
     std::map<node_id, std::map<std::uint16_t, bool>> ports{};
     /// Hands a message to the actor of a machine without the network, so that no fault reaches it.
