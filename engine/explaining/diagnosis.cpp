@@ -198,6 +198,14 @@ std::vector<std::size_t> chain_in(diagnosis& why) {
     if (!why.subject.app.read_requests)
         return with_decisive_events(why, chain_of(why.run, *passing, first));
     why.story = tell_story(why.run, why.result, *passing, why.disks, why.subject.app.host_names);
+    const auto is_at_operation = [](const deviation& it) {
+        return it.site.parts().names_message() && it.site.parts().type() == "op_request";
+    };
+    if (std::ranges::any_of(why.subject.schedule.deviations, is_at_operation)) {
+        why.story->paragraphs.emplace_back(
+            "In the schedule, `workload -> X operation #N` is the Nth call that the clients make "
+            "to X.");
+    }
     return reveal_story(why);
 }
 
