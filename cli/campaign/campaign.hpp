@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -15,6 +16,7 @@
 #include <cli/options/trial_options.hpp>
 #include <cli/report/session.hpp>
 #include <cli/searches/suite_options.hpp>
+#include <engine/replaying/base_build.hpp>
 #include <engine/replaying/schedule_source.hpp>
 #include <partita/faults/plan.hpp>
 
@@ -96,6 +98,7 @@ struct campaign {
     std::string digest;
     std::uint64_t units = 0;
     std::optional<earlier_searches> continued{};
+    std::shared_ptr<const base_build> base{};  ///< its failures are only counted
 };
 
 /// Lets the campaign start from the file, and adds that to its digest. Returns false if the file is

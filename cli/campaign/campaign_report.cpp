@@ -9,6 +9,7 @@
 #include <cli/report/failure.hpp>
 #include <cli/searches/search_report.hpp>
 #include <engine/replaying/application_files.hpp>
+#include <engine/replaying/base_build.hpp>
 #include <engine/replaying/files.hpp>
 #include <engine/replaying/schedule_source.hpp>
 #include <engine/wording/json_report.hpp>
@@ -49,8 +50,7 @@ std::string key_of(schedule input, const counterexample& finding) {
     const parameter_names fixed = origin_of(finding).fixed_parameters.value();
     std::erase_if(input.application.parameters,
                   [&](const auto& it) { return !fixed.contains(it.first); });
-    return signature_of({input.application, {}, {}}, finding.violation) +
-           joined(stalled_functions(input));
+    return signature_of({input.application, {}, {}}, finding.violation);
 }
 
 bool is_among(const known_failures& earlier, const counterexample& found) {
@@ -191,6 +191,7 @@ conclusion campaign_report::end() const {
     for (const campaign_unit& each : all.units) {
         facts.add({.inconclusive = each.inconclusive,
                    .is_nondeterministic = each.end == unit_end::nondeterministic});
+        if (each.end == unit_end::holds_on_base) ++facts.failures;
         if (each.end == unit_end::cut_short)
             facts.lack = bound_violation("cut short", each.command);
     }
@@ -266,11 +267,15 @@ std::string progress_in_words(const campaign_results& all) {
 
 std::string news_in_words(const session& invocation, const campaign_report& report) {
     const auto found = report.news();
-    const std::string qualifier = report.baseline.empty() ? "" : "new ";
+    const std::string qualifier =
+        report.baseline.empty() && report.excuses().trials_of(excuse::baseline) == 0 ? "" : "new ";
     if (found.empty()) {
-        const bool holds = report.end().verdict == verdict::holds;
+        const verdict end = report.end().verdict;
+        const std::string but = end == verdict::violated
+                                    ? ", but a trial is " + std::string(holds_on_base_text)
+                                    : ", but the campaign is inconclusive";
         return format_excuses(with_documents(invocation, report.excuses())) + "nothing " +
-               qualifier + "found" + (holds ? "\n" : ", but the campaign is inconclusive\n");
+               qualifier + "found" + (end == verdict::holds ? "" : but) + "\n";
     }
     std::string text = format_excuses(excuse_reports(report.excuses())) + "found " +
                        grouped(found.size()) + " " + qualifier +
@@ -319,7 +324,7 @@ std::vector<junit_case> test_cases_of(const session& invocation, const campaign_
     }
     for (const search_sums& sums : sums_of(report.all)) {
         for (const campaign_unit& each : sums.open)
-            add(each.command, each.end == unit_end::nondeterministic ? failed : skipped,
+            add(each.command, each.end == unit_end::cut_short ? skipped : failed,
                 std::string(to_text(each.end)), each.note);
         const bool is_decided = sums.open.empty() && sums.inconclusive == 0 &&
                                 sums.done == sums.units && !sums.has_tested_nothing();

@@ -110,6 +110,7 @@ unit_outcome unit_of(const search_result& result, const findings& store, std::st
     unit.excuses = result.excuses;
     const auto& first = result.first_inconclusive;
     record_verdict(facts, first ? first->second.violation : std::nullopt, unit);
+    if (result.holds_on_base) unit.end = unit_end::holds_on_base;
     if (result.leak) {
         unit.note = in_words(*result.leak);
     } else {
@@ -233,6 +234,7 @@ unit_outcome run_unit(const unit_context& context, const random_search& search) 
                                         .judges_first_start = search.judges_first_start,
                                         .uses_twin = uses_twin,
                                         .skipped = continued ? &skipped : nullptr,
+                                        .base = context.work.base.get(),
                                         .store = &store},
                                        source));
 }
@@ -250,6 +252,7 @@ unit_outcome run_unit(const unit_context& context, const exhaustive_search& sear
                              .plan = search.plan,
                              .isolation = isolation,
                              .uses_twin = position.index == 0,
+                             .base = context.work.base.get(),
                              .store = &store},
                             {.bounds = {.decisions_max = decisions_most(search.plan), .part = part},
                              .offered = plan_for_search(search.plan),
@@ -274,9 +277,12 @@ unit_outcome run_unit(const unit_context& context, const crash_state_search& cra
     const subject& target = crashes.target;
     findings store(target.app, isolation,
                    unsaved(crash_strategy, "", {.inputs = crashes.states.inputs()}));
-    const search_result result =
-        search({.target = target, .isolation = isolation, .keeps_going = true, .store = &store},
-               *invocation.make_crash_source(crashes.states));
+    const search_result result = search({.target = target,
+                                         .isolation = isolation,
+                                         .keeps_going = true,
+                                         .base = context.work.base.get(),
+                                         .store = &store},
+                                        *invocation.make_crash_source(crashes.states));
     return unit_of(result, store, shell_line(position.line->words), "");
 }
 
@@ -286,14 +292,16 @@ unit_outcome run_unit(const unit_context& context, const regression_search& sear
     const isolation_options& isolation = context.isolation;
     stored_schedule input = search.schedules[position.index];
     (void)resolve(invocation, input);  // replay_stored() reports an error
-    const replayed trial = replay_stored(invocation, input, isolation);
+    replayed trial = replay_stored(invocation, input, isolation);
+    const bool is_old = context.work.base && context.work.base->has_failure_of(input, trial);
     const trial_report& report = trial.outcome.report;
     unit_outcome result;
     result.unit.command = shell_line(search.commands[position.index]);
     result.unit.trials = 1 + trial.outcome.neighbours;
-    result.unit.failing = trial.reproduces() ? 1 : 0;
     result.unit.digest = report.trace_hash;
     result.unit.excuses = trial.excuses;
+    if (is_old) return result;
+    result.unit.failing = trial.reproduces() ? 1 : 0;
     record_verdict(facts_of(trial), report.violation, result.unit);
     if (trial.is_stale()) result.unit.note = "stale: " + joined(trial.outcome.edits);
     if (input.finding) {
@@ -314,7 +322,8 @@ unit_outcome run_unit(const unit_context& unit, const suite_search& suite) {
     const isolation_options& isolation = unit.isolation;
     const listed_test& test = suite.tests[position.index % suite.tests.size()];
     const std::uint64_t seed = suite.first_seed + position.index / suite.tests.size();
-    const suite_context context = context_of(invocation, suite.options);
+    suite_context context = context_of(invocation, suite.options);
+    context.base = unit.work.base.get();
     const test_search search(context, test, isolation);
     unit_outcome result;
     search_facts facts;
@@ -368,6 +377,7 @@ unit_outcome run_unit(const unit_context& unit, const suite_search& suite) {
     const std::string note = result.unit.note;
     record_verdict(facts, std::nullopt, result.unit);
     result.unit.note = note;
+    if (facts.failures > result.unit.failing) result.unit.end = unit_end::holds_on_base;
     if (result.unit.end == unit_end::complete &&
         (first.is_skipped || (suite.options.plan.kinds && !has_had_faults)))
         result.unit.end = unit_end::idle;

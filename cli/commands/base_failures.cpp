@@ -14,6 +14,7 @@
 #include <entrances/suites/test_place.hpp>
 #include <entrances/suites/test_suite.hpp>
 #include <partita/schedules/codec.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/text/own_program.hpp>
 #include <partita/text/program_failure.hpp>
 #include <partita/text/secrets.hpp>
@@ -25,9 +26,9 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// The path from the working directory, or nothing if the file lies outside of it.
-std::optional<fs::path> within_checkout(const fs::path& file) {
-    const fs::path path = fs::weakly_canonical(file).lexically_relative(fs::current_path());
+/// The path from the changed checkout, or nothing if the file lies outside of it.
+std::optional<fs::path> within_checkout(const fs::path& file, const checkouts& paths) {
+    const fs::path path = fs::weakly_canonical(file).lexically_relative(paths.changed.front());
     if (path.empty() || *path.begin() == "..") return std::nullopt;
     return path;
 }
@@ -39,11 +40,12 @@ bool is_of_actors(const session& invocation, stored_schedule input) {
 /// Actors are compiled into this program, so only the base's own build of it has their old code.
 std::vector<std::string> command_for_base(const session& invocation,
                                           const std::vector<stored_schedule>& inputs,
-                                          const fs::path& base) {
+                                          const checkouts& paths) {
+    const fs::path base = paths.base;
     const own_program own = find_own_program();
     const auto has_actors = [&](const stored_schedule& it) { return is_of_actors(invocation, it); };
     if (std::ranges::none_of(inputs, has_actors)) return own.command();
-    const std::optional<fs::path> path = within_checkout(own.name);
+    const std::optional<fs::path> path = within_checkout(own.name, paths);
     if (!path) {
         throw failure("--base: the actors are part of " + own.name.string() +
                       "; expected that it is built below the working directory");
@@ -79,6 +81,17 @@ std::optional<std::string> search_path_in_base(const checkouts& paths) {
     return moved;
 }
 
+/// Whether an old failure has taken the place of the stored one. It could hide that the stored one
+/// is back or has lost its check.
+bool is_hidden(const present_failure& entry) {
+    return entry.in_base == true && entry.replay.fails_differently &&
+           !is_of_named_test(entry.input.schedule);
+}
+
+void add_excuse(replayed& replay, const schedule& failing) {
+    replay.excuses.add(excused_trials{excuse::baseline, {"base"}, 1, failing});
+}
+
 class base_checkout final : public base_build {
    public:
     base_checkout(const session& invocation, base_options options)
@@ -93,9 +106,24 @@ class base_checkout final : public base_build {
                comparable(old->outcome.report.violation.value()) == comparable(problem);
     }
 
-    [[nodiscard]] bool holds(const schedule& input) const override {
-        const std::optional<replayed> old = run(input);
-        return old && old->outcome.report.verdict == verdict::holds;
+    [[nodiscard]] bool holds_only_there(const application& app,
+                                        const schedule& input) const override {
+        using clock = std::chrono::steady_clock;
+        constexpr int time_factor = 10;
+        constexpr std::chrono::seconds time_min(2);
+        // A runner may exit with 0 if it has no test of that name.
+        if (is_of_named_test(input) && !options_.tests.contains(test_of(input).value().second))
+            return false;
+        const clock::time_point start = clock::now();
+        if (!holds(input)) return false;
+        isolation_options bounded = options_.isolation;
+        bounded.deadline = clock::now() + time_min + time_factor * (clock::now() - start);
+        try {
+            return run_warm(app, input, bounded).verdict != verdict::holds;
+        } catch (const interrupted&) {
+            if (interruptions::came() != 0) throw;
+            return true;
+        }
     }
 
     [[nodiscard]] bool has_failure(const subject& target, const schedule& input,
@@ -107,6 +135,63 @@ class base_checkout final : public base_build {
         present.outcome.report = report;
         present.property = target.property;
         return have_failures({{own_counterexample(present, origin), present}}).front();
+    }
+
+    [[nodiscard]] bool has_failure_of(const stored_schedule& input,
+                                      replayed& replay) const override {
+        if (!replay.reproduces()) return false;
+        std::vector<present_failure> one{{input, replay}};
+        compare(one);
+        replay = std::move(one.front().replay);
+        return one.front().in_base.value_or(false);
+    }
+
+    void compare(std::vector<present_failure>& failures) const {
+        constexpr int rounds_max = 8;  // each gets past at least one more old failure
+        mark_old(failures);
+        std::vector<violation> old;
+        for (int round = 0; round < rounds_max && std::ranges::any_of(failures, is_hidden);
+             ++round) {
+            replay_hidden(old, failures);
+            mark_old(failures);
+        }
+        for (present_failure& each : failures) {
+            if (is_hidden(each)) each.in_base.reset();  // so it counts
+            if (each.in_base == true) add_excuse(each.replay, each.replay.outcome.replayed);
+        }
+    }
+
+   private:
+    /// Sets `in_base` for each failure that lacks it.
+    void mark_old(std::vector<present_failure>& all) const {
+        const auto is_open = [](const present_failure& it) {
+            return it.replay.reproduces() && !it.in_base;
+        };
+        std::vector<present_failure> open;
+        std::ranges::copy_if(all, std::back_inserter(open), is_open);
+        if (open.empty()) return;
+        const std::vector<bool> is_old = have_failures(open);
+        std::size_t index = 0;
+        for (present_failure& each : all) {
+            if (is_open(each)) each.in_base = is_old[index++];
+        }
+    }
+
+    /// Replays them again, past all the failures in `old`, to which it adds theirs.
+    void replay_hidden(std::vector<violation>& old, std::vector<present_failure>& all) const {
+        for (const present_failure& each : all) {
+            if (each.in_base == true) old.push_back(each.replay.outcome.report.violation.value());
+        }
+        for (present_failure& each : all) {
+            if (!is_hidden(each)) continue;
+            const schedule failing = each.replay.outcome.replayed;
+            each.replay = replay_skipping(invocation_, each.input, options_.isolation,
+                                          options_.neighbours_max, old);
+            add_excuse(each.replay, failing);
+            each.replay.notices.emplace_back(
+                "some of its trials had a failure that the base has too");
+            each.in_base.reset();
+        }
     }
 
     [[nodiscard]] std::vector<bool> have_failures(
@@ -128,7 +213,6 @@ class base_checkout final : public base_build {
         return is_old;
     }
 
-   private:
     [[nodiscard]] static stored_schedule own_counterexample(const replayed& present,
                                                             search_origin origin = {}) {
         origin.property = present.property;
@@ -138,9 +222,10 @@ class base_checkout final : public base_build {
     }
 
     [[nodiscard]] std::vector<replayed> replay_there(std::vector<stored_schedule> inputs) const {
-        const std::vector<std::string> command = command_for_base(invocation_, inputs, paths_.base);
+        const std::vector<std::string> command = command_for_base(invocation_, inputs, paths_);
         for (stored_schedule& each : inputs) each = as_input_of_base(invocation_, each, paths_);
-        const working_directory in_base(paths_.base);
+        // A campaign runs in the directory of its file.
+        const working_directory in_base(paths_.base / within_checkout(".", paths_).value());
         return replay_in(invocation_, command, inputs, options_.arguments,
                          search_path_in_base(paths_));
     }
@@ -157,6 +242,11 @@ class base_checkout final : public base_build {
         return std::nullopt;
     }
 
+    [[nodiscard]] bool holds(const schedule& input) const {
+        const std::optional<replayed> old = run(input);
+        return old && old->outcome.report.verdict == verdict::holds;
+    }
+
     /// What the base prints has marks for secrets, and paths of its own.
     [[nodiscard]] violation comparable(violation problem) const {
         problem.explanation = masked(problem.explanation);
@@ -168,7 +258,7 @@ class base_checkout final : public base_build {
     [[nodiscard]] bool has_test(const schedule& input) const {
         if (options_.tests.contains(test_of(input).value().second)) return true;
         if (holds({input.application, input.steps, {}})) return true;
-        const std::optional<fs::path> file = within_checkout(options_.corpus_file);
+        const std::optional<fs::path> file = within_checkout(options_.corpus_file, paths_);
         return file && std::ranges::any_of(entries_in(paths_.base / *file), [&](const auto& it) {
                    return test_of(it.schedule) == test_of(input) &&
                           place_of(it.schedule) == place_of(input);
@@ -238,6 +328,21 @@ void check_base(const fs::path& directory) {
         throw failure("--base " + directory.string() + ": expected another checkout than this one");
 }
 
+base_options base_options_for(const fs::path& directory, const worker_options& workers) {
+    base_options base{.directory = directory,
+                      .corpus_file = corpus_usual,
+                      .arguments = {},
+                      .isolation = isolation_of(workers)};
+    if (workers.watchdog) base.arguments.push_back("--watchdog=" + to_text(*workers.watchdog));
+    return base;
+}
+
+bool has_committed_counterexamples() {
+    const auto is_schedule = [](const fs::path& it) { return it.extension() == ".schedule"; };
+    return fs::is_directory(committed_usual) &&
+           std::any_of(fs::directory_iterator(committed_usual), {}, is_schedule);
+}
+
 std::set<std::string> build_tests_in(const session& invocation, const fs::path& base,
                                      const suite_source& source) try {
     const working_directory in_base(base);
@@ -249,11 +354,9 @@ std::set<std::string> build_tests_in(const session& invocation, const fs::path& 
     return {};
 }
 
-std::vector<bool> occur_in_base(const session& invocation,
-                                const std::vector<present_failure>& failures,
-                                const base_options& options) {
-    if (failures.empty()) return {};
-    return base_checkout(invocation, options).have_failures(failures);
+void compare_with_base(const session& invocation, std::vector<present_failure>& failures,
+                       const base_options& options) {
+    base_checkout(invocation, options).compare(failures);
 }
 
 std::shared_ptr<const base_build> open_base(const session& invocation, base_options options) {

@@ -11,6 +11,7 @@
 #include <cli/campaign/local_run.hpp>
 #include <cli/campaign/shard.hpp>
 #include <cli/campaign/working_directory.hpp>
+#include <cli/commands/base_failures.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
@@ -35,6 +36,7 @@ struct campaign_arguments {
     std::optional<std::uint64_t> shards;
     std::optional<std::string> out;
     std::optional<std::string> continued_file;
+    std::optional<std::string> base;
     std::vector<std::string> baselines;
     std::optional<std::chrono::nanoseconds> budget;
     std::optional<std::string> junit;
@@ -74,6 +76,7 @@ bool is_done(const fs::path& file, const campaign& campaign, const campaign_shar
         throw failure(file.string() + ": has " + (names.empty() ? "a whole run" : joined(names)) +
                       "; expected a file for shard " + to_text(shard));
     }
+    if (campaign.base) return false;  // the results do not record its files
     return std::ranges::count(results.units, unit_end::not_run, &campaign_unit::end) == 0 &&
            results.campaign == campaign.digest && results.program == program_identity() &&
            !changed_input(results.inputs, campaign.directory);
@@ -95,6 +98,41 @@ std::unique_ptr<resume_file> open_progress(const campaign& work, const fs::path&
         resume_file::open(path, work.digest + program_identity(), resume_file::foreign::replace);
     if (!file) throw failure(path.string() + ": " + file.error().message);
     return std::move(*file);
+}
+
+/// Applies `--base`, which adds a line for the committed counterexamples unless there is one.
+campaign campaign_of(const session& invocation, const campaign_arguments& args) {
+    if (args.base && args.continued_file)
+        throw failure("--base, --continue: expected one of the two");
+    if (args.base) check_base(*args.base);
+    campaign work = read_campaign(invocation, args.file, args.workers.jobs);
+    if (!args.base) return work;
+    const fs::path directory = fs::relative(work.directory);
+    if (*directory.begin() == "..")
+        throw failure("--base: expected the campaign file below the working directory");
+    if (!fs::is_directory(*args.base / directory))
+        throw failure("--base " + *args.base + ": has no directory " + directory.string());
+
+    base_options base = base_options_for(*args.base, args.workers);
+    base.isolation.jobs = 1;
+    base.arguments.emplace_back("--jobs=1");
+    bool has_replays = false;
+    for (const campaign_line& each : work.lines) {
+        has_replays = has_replays || std::holds_alternative<regression_search>(each.search);
+        if (const auto* const suite = std::get_if<suite_search>(&each.search))
+            base.tests.merge(build_tests_in(invocation, *args.base / directory, suite->options));
+    }
+    work.base = open_base(invocation, std::move(base));
+    work.digest = content_digest(work.digest + "base");
+
+    const working_directory within(work.directory);
+    if (has_replays || !has_committed_counterexamples()) return work;
+    const campaign replays =
+        parse_campaign(invocation, shell_line({"regress", committed_usual}), "--base", ".");
+    work.lines.push_back(replays.lines.front());
+    work.units += replays.units;
+    work.digest = content_digest(work.digest + replays.digest);
+    return work;
 }
 
 /// Applies `--continue`. The campaign writes `results`.
@@ -151,7 +189,7 @@ void print_shard(const shard_report& report, std::string_view engine, bool json)
 }
 
 int run_one_shard(const session& invocation, const campaign_arguments& args) {
-    campaign work = read_campaign(invocation, args.file, args.workers.jobs);
+    campaign work = campaign_of(invocation, args);
     const auto [shard, engine] = select_shard(args);
     const fs::path file = result_path(args, shard);
     start_from_earlier(work, args, file);
@@ -229,7 +267,7 @@ void run_all_units(const session& invocation, const campaign& work, const campai
 }
 
 int run_campaign(const session& invocation, const campaign_arguments& args) {
-    campaign work = read_campaign(invocation, args.file, args.workers.jobs);
+    campaign work = campaign_of(invocation, args);
     const fs::path file = result_path(args, {1, 1});
     check_reports(args, {args.file, file, progress_path(file)});
     if (args.continued_file) check_reports(args, {*args.continued_file});
@@ -291,6 +329,9 @@ void add_campaign(declaration& parser, session& invocation) {
         parent.word({"--continue", "FILE",
                      "Start from what an earlier campaign has learned, and go on past its bugs"},
                     args->continued_file);
+        parent.path({"--base", "DIR",
+                     "A built checkout of the base commit: report only what the change has caused"},
+                    args->base);
     };
     declaration command =
         group.sub("run", "Run a whole campaign on this machine", "nightly.campaign");

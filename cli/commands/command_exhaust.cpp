@@ -159,7 +159,7 @@ std::string format_findings(const application& app, const findings& store, std::
 std::string text_of(const application& app, const exhaustion& result,
                     const certificate_frame& frame, const search_report& common) {
     const findings& store = common.store;
-    std::string text = headline(result.found, frame);
+    std::string text = headline(result.found, frame) + common.base_line();
     if (const auto& first = result.found.first_inconclusive)
         text += format_first_inconclusive(first);
     if (!result.minimal.empty())
@@ -318,7 +318,7 @@ int exhaust(const session& invocation, exhaust_arguments args) {
     const trial_frame scope = frame_of(target, args.plan, workload_of(target));
     certificate_frame frame = frame_of(args, target, result, plan, scope);
     frame.expects_faults = expects_faults;
-    frame.has_stale_entry = args.committed.lack.has_value();
+    if (args.base) frame.verdict_with_base = common.end.verdict;
     if (args.json) {
         print_json(exhaust_report{result,
                                   common,

@@ -236,78 +236,32 @@ std::vector<regression> replay_all_in(const session& invocation,
     return skipped;
 }
 
-/// Whether an old failure has taken the place of the stored one. It could hide that the stored one
-/// is back or has lost its check.
-bool is_hidden(const regression& entry) {
-    return entry.is_old() && entry.replay.fails_differently &&
-           !is_of_named_test(entry.input.schedule);
-}
-
-/// Replays those entries again, past all the failures in `old`, to which it adds theirs.
-void replay_hidden(const session& invocation, const regress_arguments& args,
-                   std::vector<violation>& old, std::vector<regression>& all) {
-    for (const regression& each : all) {
-        if (each.is_old()) old.push_back(each.replay.outcome.report.violation.value());
-    }
-    for (regression& each : all) {
-        if (!is_hidden(each)) continue;
-        const schedule failing = each.replay.outcome.replayed;
-        each.replay = replay_skipping(invocation, each.input, isolation_of(args.workers),
-                                      args.neighbours_max, old);
-        each.replay.excuses.add(excused_trials{excuse::baseline, {"base"}, 1, failing});
-        each.replay.notices.emplace_back("some of its trials had a failure that the base has too");
-        each.in_base.reset();
-        each.page.clear();
-    }
-}
-
-/// Sets `in_base` for each failing entry that lacks it.
-void mark_old_failures(const session& invocation, const base_options& base,
-                       std::vector<regression>& all) {
-    const auto is_open = [](const regression& it) { return it.replay.reproduces() && !it.in_base; };
-    std::vector<present_failure> failures;
-    for (const regression& each : all) {
-        if (is_open(each)) failures.push_back({each.input, each.replay});
-    }
-    const std::vector<bool> is_old = occur_in_base(invocation, failures, base);
-    std::size_t index = 0;
-    for (regression& each : all) {
-        if (is_open(each)) each.in_base = is_old[index++];
-    }
-}
-
 base_options base_options_of(const regress_arguments& args) {
-    base_options base{.directory = args.base.value(),
-                      .corpus_file = args.corpus.value_or(corpus_usual),
-                      .arguments = {},
-                      .isolation = isolation_of(args.workers)};
+    base_options base = base_options_for(args.base.value(), args.workers);
+    if (args.corpus) base.corpus_file = *args.corpus;
+    base.neighbours_max = args.neighbours_max;
     if (args.neighbours_max)
         base.arguments.push_back("--neighbours=" + std::to_string(*args.neighbours_max));
     if (args.jobs) base.arguments.push_back("--jobs=" + std::to_string(*args.jobs));
-    if (args.workers.watchdog)
-        base.arguments.push_back("--watchdog=" + to_text(*args.workers.watchdog));
     return base;
 }
 
-void compare_with_base(const session& invocation, const regress_arguments& args,
-                       const base_options& base, std::vector<regression>& all) {
-    constexpr int rounds_max = 8;  // each gets past at least one more old failure
-    try {
-        mark_old_failures(invocation, base, all);
-        std::vector<violation> old;
-        for (int round = 0; round < rounds_max && std::ranges::any_of(all, is_hidden); ++round) {
-            replay_hidden(invocation, args, old, all);
-            mark_old_failures(invocation, base, all);
-        }
-    } catch (const interrupted&) {
-        complain("interrupted: not all failures were compared with the base");
+void mark_old_failures(const session& invocation, const base_options& base,
+                       std::vector<regression>& all) try {
+    std::vector<present_failure> entries;
+    entries.reserve(all.size());
+    for (const regression& each : all) entries.push_back({each.input, each.replay});
+    compare_with_base(invocation, entries, base);
+    for (std::size_t index = 0; index < all.size(); ++index) {
+        regression& entry = all[index];
+        if (entry.replay.outcome.report.trace_hash !=
+            entries[index].replay.outcome.report.trace_hash)
+            entry.page.clear();
+        entry.replay = std::move(entries[index].replay);
+        entry.in_base = entries[index].in_base;
     }
-    for (regression& each : all) {
-        if (is_hidden(each)) each.in_base.reset();  // so it counts
-        if (!each.is_old()) continue;
-        each.replay.excuses.add(
-            excused_trials{excuse::baseline, {"base"}, 1, each.replay.outcome.replayed});
-    }
+} catch (const interrupted&) {
+    complain("interrupted: the failures were not compared with the base");
 }
 
 int entry_code(const regression& entry) {
@@ -384,11 +338,9 @@ void apply_settings(const session& invocation, const std::vector<std::string>& a
             if (resolve(invocation, loaded)) {
                 const auto present = settings_of(*loaded.app, loaded.schedule.application);
                 if (present && !present->has(name)) continue;
-                for (const auto& [other, value] : strictest_parameters) {
-                    if (present && present->has(other) && !loaded.app->host_names.empty() &&
-                        refuses_all_excuses(name, each.substr(sign + 1)))
-                        entry.input.schedule.application.parameters[other] = value;
-                }
+                for (const auto& [other, value] :
+                     implied_by(*loaded.app, name, each.substr(sign + 1)))
+                    entry.input.schedule.application.parameters[other] = value;
             }
             entry.input.schedule.application.parameters[name] = each.substr(sign + 1);
             is_used = true;
@@ -437,7 +389,7 @@ int regress(const session& invocation, const regress_arguments& args) {
     const std::vector<regression> skipped = uses_programs
                                                 ? replay_all_in(invocation, args.programs, all)
                                                 : replay_all(invocation, all, args);
-    if (args.base) compare_with_base(invocation, args, base_options_of(args), all);
+    if (args.base) mark_old_failures(invocation, base_options_of(args), all);
     if (args.junit) write_result(*args.junit, junit_of(invocation, all, skipped, corpus_file));
     if (args.json) {
         print_json(reports_of(invocation, all));
@@ -475,15 +427,10 @@ struct committed_report {
 PARTITA_PARTIAL_MESSAGE(committed_report, verdict, committed)
 
 std::vector<regression> committed_counterexamples(const search_options& search) {
-    namespace fs = std::filesystem;
-    const fs::path directory = search.committed_directory.value_or("regressions");
-    const auto is_schedule = [](const fs::path& it) { return it.extension() == ".schedule"; };
     std::vector<regression> all;
-    if (!search.committed_directory &&
-        (!fs::is_directory(directory) ||
-         std::none_of(fs::directory_iterator(directory), {}, is_schedule)))
-        return all;
-    for (const fs::path& file : schedule_files_in(directory)) all.push_back({read_schedule(file)});
+    if (!search.committed_directory && !has_committed_counterexamples()) return all;
+    for (const auto& file : schedule_files_in(search.committed_directory.value_or(committed_usual)))
+        all.push_back({read_schedule(file)});
     return all;
 }
 
@@ -503,7 +450,7 @@ std::optional<int> check_change(const session& invocation, search_options& searc
     std::vector<regression> all = committed_counterexamples(search);
     if (all.empty()) return std::nullopt;
     const interruptions signal_guard;
-    if (replay_all(invocation, all, args).empty()) compare_with_base(invocation, args, base, all);
+    if (replay_all(invocation, all, args).empty()) mark_old_failures(invocation, base, all);
     if (interruptions::came() != 0) throw interrupted{};
     if (!search.json) print_text(invocation, all, search.corpus);
     const conclusion end = conclusion_of(all);

@@ -102,8 +102,7 @@ std::string format_result(const explore_report& report) {
         if (!report.first_start_failures.empty())
             text.insert(text.size() - 1, ", apart from the first start");
     }
-    if (report.result.holds_on_base)
-        text += "because: a trial is inconclusive here, but holds on the base\n";
+    text += report.common.base_line();
     if (report.interrupted) text += "interrupted: the results are partial\n";
     if (finding) {
         text += "found with " + counted(fault_count(finding->generated), "fault");

@@ -256,9 +256,11 @@ std::string format_states(const crash_report& report) {
 }
 
 std::string format_report(const crash_report& report) {
-    std::string text = format_verdict(report.verdict, report.reason.value_or_null);
+    std::string text =
+        format_verdict(report.verdict, report.reason.value_or_null) + report.common.base_line();
     if (report.result.undisturbed.violation) return text;
-    const bool has_skipped = report.result.excuses.trials_of(excuse::known_failure) != 0;
+    const bool has_skipped = report.result.excuses.trials_of(excuse::known_failure) != 0 ||
+                             report.result.excuses.trials_of(excuse::baseline) != 0;
     if (report.verdict == verdict::holds)
         text = wrapped((has_skipped ? "verdict: no new failure in " : "verdict: holds in ") +
                        states_text(report.states, report.result.unlisted));

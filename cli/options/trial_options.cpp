@@ -59,10 +59,8 @@ std::vector<setting> settings_for(const application& app, const trial_options& o
     std::vector<setting> all;
     for (const setting& each : settings_in(options)) {
         all.push_back(each);
-        if (!refuses_all_excuses(each.name, each.value) || app.host_names.empty()) continue;
-        for (const auto& [name, value] : strictest_parameters) {
-            const bool has_flag = options.delay_max && std::string_view(name) == "delay-max";
-            if (!has_flag && settings_of(app, {app.name, {{name, value}}}))
+        for (const auto& [name, value] : implied_by(app, each.name, each.value)) {
+            if (!options.delay_max || name != "delay-max")
                 all.push_back({each.flag, each.argument, name, value});
         }
     }
@@ -174,6 +172,16 @@ bool is_executable(const std::string& file) {
 }
 
 }  // namespace
+
+std::map<std::string, std::string> implied_by(const application& app, std::string_view name,
+                                              std::string_view value) {
+    std::map<std::string, std::string> all;
+    if (!refuses_all_excuses(name, value) || app.host_names.empty()) return all;
+    for (const auto& [other, strictest] : strictest_parameters) {
+        if (settings_of(app, {app.name, {{other, strictest}}})) all.emplace(other, strictest);
+    }
+    return all;
+}
 
 bool is_unaltered(const trial_options& options) {
     return settings_in(options).empty() && options.lines.empty() && !options.property;

@@ -34,6 +34,11 @@ void declare(declaration&, trial_options&);
 /// `--delay-max`, for the commands that search at random.
 void declare_delay_max(declaration&, std::optional<std::string>& target);
 
+/// The further parameters that `--set NAME=VALUE` sets. Only `no-excuse=all` has any.
+[[nodiscard]] std::map<std::string, std::string> implied_by(const application&,
+                                                            std::string_view name,
+                                                            std::string_view value);
+
 /// Whether no option overrides the schedule file.
 [[nodiscard]] bool is_unaltered(const trial_options&);
 

@@ -134,7 +134,7 @@ std::string passed_and_failed(const certificate& result) {
 
 verdict verdict_of(const certificate& result, const certificate_frame& frame) {
     const verdict own = conclude(facts_of(result, frame.expects_faults)).verdict;
-    return own == verdict::holds && frame.has_stale_entry ? verdict::inconclusive : own;
+    return frame.verdict_with_base.value_or(own);
 }
 
 std::uint64_t schedules_covered(const certificate& result, const certificate_frame& frame) {

@@ -30,7 +30,7 @@ struct certificate_frame {
     std::vector<std::string> settings;        ///< that all trials share
     std::string limits;                       ///< of each trial
     std::vector<std::string> assumptions;     ///< on which the reductions rely
-    bool has_stale_entry = false;  ///< among the counterexamples that `--base` has replayed
+    std::optional<verdict> verdict_with_base;  ///< `--base` knows more than the certificate
 
     /// Whether the search tries schedules in order of their number of deviations.
     [[nodiscard]] bool is_by_deviations() const { return space == "dynamic" || space == "static"; }

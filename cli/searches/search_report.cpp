@@ -123,6 +123,11 @@ std::string search_report::next_commands(const bug_group& bug) const {
     return (name ? explain_line(invocation, *name, options.corpus) : "") + replay_of(bug);
 }
 
+std::string search_report::base_line() const {
+    return result.holds_on_base ? "because: a trial is " + std::string(holds_on_base_text) + "\n"
+                                : "";
+}
+
 std::vector<excuse_report> search_report::excuses() const {
     return with_documents(invocation, result.excuses, target.app.host_names, target.property);
 }

@@ -37,6 +37,9 @@ struct search_report {
     /// `explain: ...` if it was saved, and then that.
     [[nodiscard]] std::string next_commands(const bug_group&) const;
 
+    /// `because: ...` if only the comparison with the base makes the verdict violated.
+    [[nodiscard]] std::string base_line() const;
+
     [[nodiscard]] std::vector<excuse_report> excuses() const;
     [[nodiscard]] std::string excuses_text() const;
 

@@ -121,8 +121,8 @@ campaign_unit read_unit(const store::cursor& row) {
     unit.inconclusive = row.number(4);
     unit.digest = parse_hex(row.text(5)).value_or(0);
     unit.end = unit_end::cut_short;  // an unknown word must not count as complete
-    for (const unit_end each :
-         {unit_end::complete, unit_end::nondeterministic, unit_end::idle, unit_end::not_run}) {
+    for (const unit_end each : {unit_end::complete, unit_end::nondeterministic, unit_end::idle,
+                                unit_end::not_run, unit_end::holds_on_base}) {
         if (row.text(6) == to_text(each)) unit.end = each;
     }
     unit.note = row.text(7);

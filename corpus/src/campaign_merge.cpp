@@ -108,7 +108,8 @@ std::vector<std::uint64_t> units_of(const campaign_shard& shard, std::uint64_t u
 }
 
 std::string_view to_text(unit_end end) {
-    constexpr std::array names{"complete", "cut short", "nondeterministic", "idle", "not run"};
+    constexpr std::array names{"complete", "cut short", "nondeterministic",
+                               "idle",     "not run",   "holds on the base"};
     return names.at(static_cast<std::size_t>(end));
 }
 

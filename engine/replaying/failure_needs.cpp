@@ -30,6 +30,12 @@ std::string only_letters(std::string_view name) {
     return letters;
 }
 
+std::set<std::string> places_of_stalls(const schedule& input) {
+    std::set<std::string> places;
+    for (const std::string& each : stalled_functions(input)) places.insert(only_letters(each));
+    return places;
+}
+
 /// A shrink ends at either of two kinds that have the same effect on a message.
 std::string name_of_need(fault_kind kind) {
     if (kind == fault_kind::partition) kind = fault_kind::omission;
@@ -67,6 +73,7 @@ class need_finder {
 
     [[nodiscard]] failure_needs needs() const {
         failure_needs result{symptom_};
+        result.stalled = places_of_stalls(input_);
         for (const auto& [fault, index] : faults_) result.faults.insert(fault);
         return result;
     }
@@ -80,6 +87,9 @@ class need_finder {
             const site_action action = parse_action(input_.deviations[*index]).value();
             if (row_of(action.kind).impact == node_impact::ends) {
                 walk_from_site(*index, fault, trials);
+            } else if (action.kind == fault_kind::stall &&
+                       action.form->place == site_place::thread) {
+                try_other_functions(*index, fault, trials);
             } else if (!fault.places.empty()) {
                 try_other_classes(*index, fault, trials);
             }
@@ -191,6 +201,32 @@ class need_finder {
         fault.window = fault_window::narrow;
     }
 
+    /// A race has two sides, and a stall on either may show it. The window remains unknown if the
+    /// program has too many places to try, or if a stall in many functions does harm.
+    void try_other_functions(std::size_t index, needed_fault& fault, runner& trials) const {
+        constexpr std::size_t trials_max = 256;
+        constexpr std::uint64_t work_max = 2'000'000;
+        constexpr std::size_t functions_max = 4;
+        const schedule probe = without_site(index);
+        const trial_report survey = trials.run_one({&probe, {}, wanted::survey});
+        std::vector<timed_site> sites;
+        for (const place_visits& each : survey.tally.places) {
+            for (const std::uint64_t visit : std::set{each.first, each.last})
+                sites.push_back({to_text(thread_site{each.node, each.thread, each.place, visit}),
+                                 only_letters(function_of_place(each.place)),
+                                 {}});
+        }
+        if (sites.size() > trials_max || sites.size() * survey.work > work_max) return;
+        std::set<std::string> functions = places_of_stalls(input_);
+        for (const timed_site& each : sites) {
+            if (!functions.contains(each.place) && fails_at(index, each, trials))
+                functions.insert(each.place);
+            if (functions.size() > functions_max) return;
+        }
+        fault.places = std::move(functions);
+        fault.window = fault_window::narrow;
+    }
+
     /// Its label may be a pattern or the name of a request, and then only its time finds it.
     [[nodiscard]] auto own_site_in(const std::vector<timed_site>& sites, std::size_t index,
                                    runner& trials) const {
@@ -248,7 +284,12 @@ class need_finder {
     std::vector<std::pair<needed_fault, std::optional<std::size_t>>> faults_;
 };
 
-bool serves_as(const needed_fault& fault, const needed_fault& earlier) {
+bool overlap(const std::set<std::string>& one, const std::set<std::string>& other) {
+    return std::ranges::find_first_of(one, other) != one.end();
+}
+
+bool serves_as(const needed_fault& fault, const std::set<std::string>& stalled,
+               const needed_fault& earlier) {
     if (!fault.target.empty() && !earlier.target.empty() && fault.target != earlier.target)
         return false;
     if (fault.kind != earlier.kind) {
@@ -258,8 +299,13 @@ bool serves_as(const needed_fault& fault, const needed_fault& earlier) {
     }
     if (earlier.window == fault_window::unknown || earlier.window == fault_window::wide)
         return true;
+    // The window of a stall has the functions of all races with its symptom. If it has none of the
+    // earlier ones, these have been renamed.
+    if (earlier.kind == name_of_need(fault_kind::stall) && !stalled.empty())
+        return overlap(stalled, earlier.places) ||
+               (fault.window == fault_window::narrow && !overlap(fault.places, earlier.places));
     if (earlier.window == fault_window::narrow && fault.window == fault_window::wide) return false;
-    return std::ranges::find_first_of(fault.places, earlier.places) != fault.places.end();
+    return overlap(fault.places, earlier.places);
 }
 
 std::optional<std::set<needed_fault>> parse_needed_faults(const std::string& text) {
@@ -283,7 +329,7 @@ std::optional<std::set<needed_fault>> parse_needed_faults(const std::string& tex
 }  // namespace
 
 failure_needs failure_needs::without_windows() const {
-    failure_needs kinds{symptom};
+    failure_needs kinds{symptom, {}, stalled};
     for (const needed_fault& each : faults) kinds.faults.insert({each.kind, each.target});
     return kinds;
 }
@@ -295,8 +341,9 @@ bool failure_needs::has_narrow_window() const {
 bool is_same_bug(const failure_needs& failure, const failure_needs& earlier) {
     return same_failure(failure.symptom, earlier.symptom) &&
            std::ranges::all_of(earlier.faults, [&](const needed_fault& need) {
-               return std::ranges::any_of(
-                   failure.faults, [&](const needed_fault& it) { return serves_as(it, need); });
+               return std::ranges::any_of(failure.faults, [&](const needed_fault& it) {
+                   return serves_as(it, failure.stalled, need);
+               });
            });
 }
 
@@ -338,7 +385,7 @@ void store_needs(const failure_needs& needs, counterexample& finding) {
 
 failure_needs needs_of(const counterexample& finding) {
     if (auto faults = parse_needed_faults(stored_input(finding, needs_input)))
-        return {finding.violation, std::move(*faults)};
+        return {finding.violation, std::move(*faults), places_of_stalls(finding.schedule)};
     const bool is_of_actors = !finding.inputs.contains(landmarks_input);
     return need_finder({}, {finding.schedule, finding.violation}, is_of_actors).needs();
 }

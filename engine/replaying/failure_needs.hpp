@@ -25,7 +25,7 @@ struct needed_fault {
     std::string kind;    ///< or the name of an operator's command, such as `replace`
     std::string target;  ///< replicas have one name; empty: any node
     fault_window window = fault_window::unknown;
-    std::set<std::string> places{};  ///< classes of site, such as `sync/log`
+    std::set<std::string> places{};  ///< classes of site, such as `sync/log`; or functions
 
     auto operator<=>(const needed_fault&) const = default;
 };
@@ -33,6 +33,7 @@ struct needed_fault {
 struct failure_needs {
     violation symptom;
     std::set<needed_fault> faults{};
+    std::set<std::string> stalled{};  ///< the places of its own stalls
 
     [[nodiscard]] failure_needs without_windows() const;
     [[nodiscard]] bool has_narrow_window() const;
@@ -49,7 +50,6 @@ struct failure_needs {
 [[nodiscard]] failure_needs measured_needs(const application&, const schedule& failing,
                                            const trial_report&, runner&);
 
-/// A stall has no measured window, so its function stands for that.
 [[nodiscard]] std::set<std::string> stalled_functions(const schedule&);
 
 /// The key of counterexample::inputs that holds the result of faults_text().

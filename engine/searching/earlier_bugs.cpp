@@ -94,7 +94,9 @@ bool earlier_bugs::count_drawn(const schedule& failing, const trial_report& repo
     const failure_needs needs = needs_of(request_.target.app, {failing, problem});
     if (const std::optional<bug> earlier = resembled_by(needs)) {
         const bool is_of_base = earlier->origin == origin::base;
-        if (!is_of_base && !may_shrink_apart(needs, earlier->needs))
+        const bool may_be_other_race =
+            earlier->origin == origin::corpus && earlier->needs.has_narrow_window();
+        if (!is_of_base && !may_be_other_race && !may_shrink_apart(needs, earlier->needs))
             return count(*earlier, failing);
         std::uint64_t share = first_work + work - std::min(work, spent_work_);
         if (earlier->origin == origin::search) share /= own_bug_divisor;

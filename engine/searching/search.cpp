@@ -163,7 +163,9 @@ bool search_loop::is_new(const failed_trial& found, bug_group& bug, std::uint64_
             .without_windows();
     try {
         if (interruptions::came() != 0) throw interrupted{};
-        if (shrinks_ && shrunk.report.verdict == verdict::violated)
+        // A suite has no store, and tells its races apart by their tests.
+        if (shrinks_ && shrunk.report.verdict == verdict::violated &&
+            (request.store != nullptr || bug.needs.stalled.empty()))
             bug.needs = measured_needs(app(), shrunk.smallest, shrunk.report, trials_);
         return !earlier_.count_shrunk(drawn, shrunk, bug.needs, trials_.work() - earlier_work);
     } catch (const interrupted&) {
@@ -233,14 +235,18 @@ void search_loop::check_determinism() {
 }
 
 void search_loop::try_inconclusive_on_base() {
-    const auto& first = result.first_inconclusive;
-    // A suite, which has no store, has no status for it. An exhaustive search keeps no schedule.
-    if (request.base != nullptr && request.store != nullptr && first &&
-        !first->first.application.name.empty() && facts_of(result).failures == 0) {
-        // Only the end of the budget may have kept it from holding here too.
-        result.holds_on_base =
-            request.base->holds(first->first) &&
-            workers_.run_one({&first->first, {}, wanted::verdict}).verdict != verdict::holds;
+    if (request.base == nullptr || facts_of(result).failures != 0) return;
+    std::vector<failed_trial> trials;
+    if (result.first_inconclusive) trials.push_back(*result.first_inconclusive);
+    for (const bug_group& each : result.bugs) {
+        if (each.shrunk.report.verdict == verdict::inconclusive)
+            trials.emplace_back(each.shrunk.smallest, each.shrunk.report);
+    }
+    for (const failed_trial& each : trials) {
+        result.holds_on_base = request.base->holds_only_there(app(), each.first);
+        if (!result.holds_on_base) continue;
+        result.first_inconclusive = each;
+        return;
     }
 }
 

@@ -164,6 +164,8 @@ class crash_search {
         excuse_real_time(app_, base_, first);
         loop_.result.excuses.add_trial(first.excuses, base_);
         result_.undisturbed = static_cast<const trial_report&>(first);
+        if (first.verdict == verdict::inconclusive)
+            loop_.result.first_inconclusive.emplace(base_, result_.undisturbed);
         if (first.verdict != verdict::holds) return nullptr;
         if (real_clock::now() - start > bounded.deadline - real_clock::now()) {
             result_.stop = crash_stop::budget;

@@ -112,6 +112,7 @@ std::string reason_of(const test_failure& found) {
 }
 
 std::string condition_of(const test_failure& found) {
+    if (found.holds_on_base) return std::string(holds_on_base_text);
     if (found.status == test_status::unsupported) return "";
     const std::string company = company_text(found.schedule, found.status);
     const std::string faults = faults_text(found);

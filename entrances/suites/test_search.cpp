@@ -60,6 +60,12 @@ std::optional<test_failure> obstacle_in(const subject& target, const exploration
                            "a trial has failed, but the time ended before it was examined: " +
                                report.violation.value().explanation);
     }
+    if (result.holds_on_base) {
+        const auto& [input, report] = result.first_inconclusive.value();
+        test_failure found = failure_with(test_status::unsupported, input, report);
+        found.holds_on_base = true;
+        return found;
+    }
     search_facts facts = facts_of(result);
     if (result.is_out_of_time || facts.is_interrupted) facts.lack.reset();
     facts.is_interrupted = false;
@@ -103,8 +109,9 @@ test_failure unsupported(const schedule& input, const std::string& reason) {
 }
 
 search_facts facts_of(const test_failure& found) {
-    search_facts facts{.failures = found.status <= test_status::flaky ? 1U : 0U,
-                       .is_nondeterministic = found.is_nondeterministic};
+    search_facts facts{
+        .failures = found.status <= test_status::flaky || found.holds_on_base ? 1U : 0U,
+        .is_nondeterministic = found.is_nondeterministic};
     if (found.status == test_status::unsupported) facts.lack = found.report.violation;
     return facts;
 }
@@ -232,6 +239,8 @@ test_findings test_search::run_once(bool tries_other_seeds) const {
     if (findings.is_skipped) return findings;
     if (first.verdict == verdict::inconclusive) {
         findings.failures = {failure_with(test_status::unsupported, target.base, first)};
+        findings.failures.front().holds_on_base =
+            context_.base != nullptr && context_.base->holds_only_there(target.app, target.base);
     } else if (first.verdict == verdict::violated && !test_.reported_name.empty() &&
                has_test(reported.passed) && !reported.failed.empty()) {
         findings.failures = {

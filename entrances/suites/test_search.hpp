@@ -48,9 +48,10 @@ struct test_failure {
     std::optional<duration> sleep{};  ///< see sleep_relied_on()
     std::string stored_id{};          ///< of the counterexample whose replay it is
     bool is_nondeterministic = false;
+    bool holds_on_base = false;  ///< so the change has made the trial inconclusive
 };
 PARTITA_MESSAGE(test_failure, status, schedule, report, delay_min, sleep, stored_id,
-                is_nondeterministic)
+                is_nondeterministic, holds_on_base)
 
 /// Keeps of the report only what a record of the test needs.
 [[nodiscard]] test_failure failure_with(test_status, const schedule&, const trial_report&);

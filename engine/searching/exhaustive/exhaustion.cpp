@@ -40,7 +40,8 @@ std::vector<std::string> events_without_crash(const vocabulary& words,
     return {kinds.begin(), kinds.end()};
 }
 
-/// Reports that a trial holds if the loop only counts its failure.
+/// Reports that a trial holds if the loop only counts its failure. Keeps the first inconclusive
+/// trial, which the loop tries on the base.
 class skipping_runner final : public filtering_runner {
    public:
     skipping_runner(runner& next, search_loop& loop) : filtering_runner(next), loop_(loop) {}
@@ -48,6 +49,9 @@ class skipping_runner final : public filtering_runner {
    private:
     sink filtered(std::span<const trial_request> requests, const sink& callback) override {
         return [this, requests, &callback](std::size_t index, const trial_report& report) {
+            if (auto& first = loop_.result.first_inconclusive;
+                !first && report.verdict == verdict::inconclusive)
+                first.emplace(with_named_events(describe(requests[index]), report), report);
             const bool is_skipped =
                 report.verdict == verdict::violated &&
                 loop_.count_if_skipped(with_named_events(describe(requests[index]), report),
@@ -170,7 +174,8 @@ class exhaustive_source final : public trial_source {
         result.trials = counts.found.trials;
         result.digest = counts.found.digest;
         result.leak = cause_.leak;
-        if (const auto& reason = counts.found.first_inconclusive) {
+        if (const auto& reason = counts.found.first_inconclusive;
+            reason && !result.first_inconclusive) {
             result.first_inconclusive.emplace();
             result.first_inconclusive->second.violation = reason;
         }

@@ -244,10 +244,17 @@ class Searches(BaseCase):
         spin = "for (volatile int n = 0;;) n++;"
         build("../base")
         build(".", first=spin)
-        search = "explore", "--trials=1", "--watchdog=1s", "--base=../base", "--", "./shop"
-        self.assertIn("holds on the base", self.text(*search, code=1))
+        options = "--watchdog=200ms", "--base=../base"
+        write("a.campaign", "explore --trials=1 -- ./shop")
+        for search in [("explore", "--trials=1", *options, "--", "./shop"),
+                       ("exhaust", "--trials=1", *options, "--", "./shop"),
+                       ("crash-test", "--check=true", *options, "--", "./shop"),
+                       ("test", "--once", *options, "--list=echo a", "--run=./shop {}"),
+                       ("campaign", "run", "a.campaign", *options)]:
+            with self.subTest(search[0]):
+                self.assertIn("holds on the base", self.text(*search, code=1))
         build("../base", first=spin)
-        self.text(*search, code=4)
+        self.text("explore", "--trials=1", *options, "--", "./shop", code=4)
 
     def test_the_committed_counterexamples_are_replayed(self) -> None:
         write("regressions/a.schedule", "partita schedule 1", 'app program command="sh other"')
@@ -353,6 +360,32 @@ class Gate(BaseCase):
             build(".", RACE, income, first="other += 5;")
             self.partita("campaign", "run", "a.campaign", f"--out={code}.db", code=1)
             self.partita("campaign", "gate", f"{code}.db", "--baseline=old.db", code=code)
+
+    def test_a_race_has_two_sides_and_another_race_has_others(self) -> None:
+        def build_with(income: str) -> None:
+            sides = "".join(f"void {it}(void) {{{{ {RACE} }}}}" for it in ("one", "two"))
+            build(".", f"{sides} if (other++) one(); else two();",
+                  "void pay(void) {{ " + income + " }} pay();", checks=("visitors + income - 2",))
+
+        build_with(ATOMIC)
+        self.search()
+        search = "explore", "--trials=40", "--skip-known", "--seed=2", "--", "./shop"
+        self.text(*search)
+        build_with(RACE)
+        self.assertIn("at pay", self.text(*search, code=1))
+
+    def test_a_campaign_asks_the_base_and_replays_the_committed_files(self) -> None:
+        for directory in ".", "../base":
+            build(directory, RACE)
+            write(f"{directory}/ci/a.campaign", "explore --trials 40 -- ../shop")
+            write(f"{directory}/ci/other", "false")
+        write("ci/regressions/a.schedule", "partita schedule 1", 'app program command="sh other"')
+        command = "campaign", "run", "ci/a.campaign", "--base=../base"
+        self.assertIn("nothing new found", self.text(*command))
+        write("../base/ci/other", "true")
+        self.assertIn("exited with code 1", self.text(*command, code=1))
+        build(".", RACE, RACE)
+        self.assertIn("income == 2", self.text(*command, code=1))
 
 
 if __name__ == "__main__":

@@ -42,7 +42,8 @@ enum class unit_end {
     cut_short,  ///< the search reached a bound
     nondeterministic,
     idle,  ///< its test was skipped, or met none of the named faults; another unit must be complete
-    not_run,  ///< the budget ended, or a signal came
+    not_run,        ///< the budget ended, or a signal came
+    holds_on_base,  ///< an inconclusive trial does, which counts as a failure
 };
 [[nodiscard]] std::string_view to_text(unit_end);
 
