@@ -82,6 +82,7 @@ class Checks(ShopCase):
             text = self.text("run", self.shop(bug), f"--with={fault}", code=1)
             cluster = self.shop(bug, re.findall("`(allow: .*?)`", text)[0])
             self.assertIn("allowed-call", self.text("run", cluster, f"--with={fault}"))
+            self.text("run", cluster, f"--with={fault}", "--set=no-excuse=allowed-call", code=1)
 
     def test_the_suggested_line_has_a_star_for_a_name_that_a_test_has_made_up(self):
         cluster = self.shop("twice")
@@ -179,6 +180,48 @@ class Checks(ShopCase):
         self.assertIn("to spare has no timeout", self.search(cluster, code=1))
 
 
+class Excuses(ShopCase):
+    def assert_hides(self, name, evidence, *words, code=1):
+        self.assertIn(name, [it["name"] for it in self.report(*words)["excuses"]])
+        self.assertIn(evidence, self.text(*words, f"--set=no-excuse={name}", code=code))
+
+    def test_a_test_that_fails_during_a_fault(self):
+        self.assert_hides("test-failure", "error: 502", "run", self.shop("none"),
+                          f"--with=reject {CALL} with 503 for 5s")
+
+    def test_a_few_attempts_without_a_pause(self):
+        self.assert_hides("quick-retry", "without a pause", "run", self.shop("storm"),
+                          f"--with=reject {CALL} with 503")
+
+    def test_a_query_without_a_timeout(self):
+        cluster = self.shop("none")
+        write("back.py", "import socket",
+              "for link, _ in iter(socket.create_server(('', 6379)).accept, None):",
+              r"    link.recv(99); link.send(b'$-1\r\n')")
+        query = ("link = socket.create_connection(('back', 6379)); "
+                 r"link.send(b'*2\r\n$3\r\nGET\r\n$1\r\na\r\n'); link.recv(99)")
+        write("front.py", "import socket",
+              re.sub("urllib.request.urlopen.*", lambda _: query, FRONT))
+        self.assert_hides("untimed-query", "has no timeout", "run", cluster,
+                          '--with=hang back at receive front -> back "GET" #1')
+
+    def test_a_second_effect_that_is_not_synced(self):
+        cluster = self.shop("twice")
+        write("back.py", BACK.replace("EXTRA", "OFF"))
+        self.assert_hides("repeated-change", "effect twice", "run", cluster,
+                          f"--with=override {CALL} with 500")
+
+    def test_a_service_that_keeps_refusing_a_change(self):
+        cluster = self.shop("stuck", "recovers: 15s")
+        write("front.py", FRONT.replace("502", "404"))
+        self.assert_hides("leftovers", "error: 404", "run", cluster,
+                          f"--with=reject {CALL} with 503 for 5s")
+
+    def test_a_test_that_passes_only_once(self):
+        cluster = self.shop("none", tests="sh -c 'curl -fsS -d 1 front/orders && mkdir once'")
+        self.assert_hides("single-use", "tests do not pass twice", "run", cluster, code=4)
+
+
 class Premises(ShopCase):
     def test_tests_that_fail_without_a_fault_never_hold(self):
         cluster = self.shop("none", tests="curl -fsS http://front/missing")
@@ -253,6 +296,7 @@ class LongSuites(ShopCase):
         text = self.text("explore", cluster, "--trials=8", "--no-save")
         self.assertIn("no-excuse=test-alone", text)
         self.assertNotIn("single-use", text)
+        self.text("explore", cluster, "--trials=8", "--set=no-excuse=test-alone", code=4)
 
 
 class ErrorReplies(ShopCase):
@@ -327,6 +371,8 @@ class LeavingClients(ShopCase):
     def test_a_forgotten_request_is_listed_if_its_client_leaves(self):
         self.assertIn("no-excuse=client-timeout",
                       self.hang("forgets", "-m 5", 0, f"reject {CALL} with 503"))
+        self.text("run", "a.cluster", f"--with=reject {CALL} with 503",
+                  "--set=no-excuse=client-timeout", code=1)
 
     def hang(self, behaviour, test_options, code, fault=f"hang {CALL}", front=PATIENT_FRONT):
         write("front.js", front)

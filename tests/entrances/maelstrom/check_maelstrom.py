@@ -206,6 +206,7 @@ class Fidelity(CommandCase):
             with self.subTest(options):
                 report = self.search(f"{self.BROADCAST} --nemesis none --trials 2 {options}")
                 self.assertIn("--first-id 0", report["notes"][0])
+                self.assertIn("first-id", [it["name"] for it in report["excuses"]])
                 self.assertEqual(report["counterexamples"], [])
         self.partita(f"maelstrom {self.BROADCAST} greets-n0 --exhaust --node-count 1")
         self.search(f"{self.BROADCAST} greets-n0 --first-id 1 --no-shrink --no-load", 1)
@@ -222,6 +223,10 @@ class Fidelity(CommandCase):
     def test_equal_clocks_are_not_the_fault_of_a_program(self) -> None:
         report = self.search("-w unique-ids --bin defective.py none --trials 3")
         self.assertIn("clocks=offset", report["notes"][0])
+        self.assertIn("clock-offset", [it["name"] for it in report["excuses"]])
+        report = self.search("-w unique-ids --bin defective.py none --trials 3 --no-shrink "
+                             "--set clocks=equal", 1)
+        self.assertEqual(report["violation"]["kind"], "duplicate identifier")
 
     def test_a_fault_that_the_user_did_not_ask_for_is_named(self) -> None:
         options = f"{self.BROADCAST} --no-shrink --no-load"

@@ -425,6 +425,7 @@ class Together(SuiteCase):
                              {name: (status, line) for name, line in lines.items()})
             if not flags:
                 self.assertEqual([it["name"] for it in self.result["excuses"]], ["other-order"])
+                self.search("--set=no-excuse=other-order", "--", "go", "test", code=1, trials=20)
             for name in lines:
                 self.assert_replays(tests[name])
                 command = tests[name]["failures"][0]["on_linux"]

@@ -138,8 +138,10 @@ class Computations(LoopCase):
         self.trial(f"--set=loop-sites={site}/working")
         self.trial(f"--set=loop-sites={site}/long/from-thread-3")
         self.trial(f"--set=loop-sites={site}/long/from-thread-0", code=2)
-        self.assertRegex(self.trial(f"--set=loop-sites={site}/long", code=4),
-                         r"paused thread 2 in a loop that may be finite in compute")
+        text = self.trial(f"--set=loop-sites={site}/long", code=4)
+        self.assertIn("paused thread 2 in a loop that may be finite in compute", text)
+        self.assertIn("no-excuse=loop-pause", text)
+        self.trial(f"--set=loop-sites={site}/long", "--set=no-excuse=loop-pause", code=1)
         # A stored counterexample of an earlier release has this mark.
         self.trial(f"--set=loop-sites={site}/counting", code=1)
 

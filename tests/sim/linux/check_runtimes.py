@@ -124,6 +124,12 @@ class Surveys(ClusterCase):
         self.build(OWN_BREAKPOINT)
         self.expect_whole_surveys()
 
+    def test_a_failure_with_breakpoints_counts_without_its_excuse(self):
+        self.build(CHECKSUM)
+        search = "explore", "program", "--set=command=./shop", "--jobs=1", "--trials=5"
+        self.assertIn("no-excuse=survey", self.text(*search))
+        self.assertIn("SIGABRT", self.text(*search, "--set=no-excuse=survey", code=4))
+
     def test_a_program_that_notices_breakpoints_stalls_at_its_calls(self):
         self.build(CHECKSUM)
         self.partita("run", "--set=calls=places", "--", "./shop", code=1)
