@@ -1,7 +1,12 @@
-"""check_excuse_table.py ROOT: each excuse has a rule, and a row in the manual."""
+"""check_excuse_table.py ROOT: each excuse has a rule, a test, and a row in the manual."""
 import pathlib
 import re
 import sys
+
+# Only actors in C++ can reach this excuse, and no built-in application does.
+WITHOUT_TEST = {"overlap"}
+# These use excuses only as sample values.
+SAMPLE_USERS = {"excuses_test.cpp", "excuse_report_test.cpp"}
 
 root = pathlib.Path(sys.argv[1])
 table = root / "schedules/src/excuses.cpp"
@@ -13,4 +18,11 @@ problems = [f"no rule grants {name}" for value, name in rows
             if not re.search(rf"excuse::{value}\b", sources)]
 problems += [f"only one of the table and docs/excuses.md has {it}"
              for it in sorted(listed ^ {name for _, name in rows})]
+tests = "".join(it.read_text() for pattern in ("check_*.py", "*_test.cpp")
+                for it in (root / "tests").rglob(pattern) if it.name not in SAMPLE_USERS)
+untested = {name for value, name in rows if not re.search(
+    rf'excuse::{value}\b|no-excuse=([\w-]+,)*{name}(?![\w-])|assert_hides\("{name}"'
+    rf'|"{name}".*excuses|excuses.*\s*[\[{{]"{name}"', tests)}
+problems += [f"no test names {it}" for it in sorted(untested - WITHOUT_TEST)]
+problems += [f"remove {it} from WITHOUT_TEST" for it in sorted(WITHOUT_TEST - untested)]
 sys.exit("\n".join(problems) if problems or not rows else 0)
