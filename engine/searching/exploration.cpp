@@ -129,10 +129,11 @@ class random_trials final : public trial_source {
 
     void try_suspect(search_loop& loop, const schedule& suspect) {
         loop.stop_shrinking();
-        loop.workers().set_deadline(real_clock::time_point::max());
+        loop.workers().set_deadline(loop.deadline_of_checks());
         const explore_outcome last =
             explore_in(loop, suspect.application,
                        {.seed = options_.draws.seed, .trials_max = 1, .base = suspect});
+        if (last.interrupted) loop.result.facts.is_interrupted = true;
         ++outcome.trials;
         ++outcome.executions;
         outcome.inconclusive += last.inconclusive;

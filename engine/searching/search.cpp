@@ -76,7 +76,7 @@ search_loop::search_loop(const search_request& own_request, fault_plan offered)
 real_clock::time_point search_loop::end_of_budget() const {
     if (!request.budget) return early_end_;
     const auto shrinking = std::chrono::duration_cast<real_clock::duration>(
-        std::chrono::duration<double>(result.shrink_seconds));
+        std::chrono::duration<double>(request.shrinks ? result.shrink_seconds : 0));
     return std::min(early_end_, budget_start_ + shrinking + *request.budget);
 }
 
@@ -86,6 +86,12 @@ real_clock::time_point search_loop::deadline_of_trials() const {
     if (!request.budget) return early_end_;
     return end_of_budget() +
            request.overrun.value_or(std::min(*request.budget / budgets_per_overrun, overrun_max));
+}
+
+real_clock::time_point search_loop::deadline_of_checks() const {
+    constexpr std::chrono::seconds grace(2);
+    if (request.shrinks || !request.budget) return real_clock::time_point::max();
+    return deadline_of_trials() + grace;
 }
 
 void search_loop::shorten_budget(real_clock::time_point end) {
@@ -125,7 +131,7 @@ void search_loop::publish(const schedule& failing, const trial_report& report) {
 // Triage uses up the budget, but runs to its end after it, because the failure may be a finding.
 bool search_loop::take_failure(const schedule& failing, const trial_report& report) {
     if (workers_.leak()) return false;
-    workers_.set_deadline(real_clock::time_point::max());
+    workers_.set_deadline(deadline_of_checks());
     const bool is_stored = !triage_.is_doubtful(failing, report);
     std::optional<shrink_outcome> failure;
     try {
@@ -149,7 +155,7 @@ bug_group search_loop::reduced(const schedule& failing, shrink_outcome failure) 
         .is_known = [this](const failure_needs& it) {
             return bug_with(result.bugs, it) != nullptr;
         }};
-    counting_runner trials(trials_, request.on_shrink_trial);
+    counting_runner trials(trials_, shrinks_ ? request.on_shrink_trial : nullptr);
     return {reduce_failure(app(), std::move(failure), trials, triage_.delays(), options), failing};
 }
 
@@ -184,12 +190,13 @@ bool search_loop::add_bug(const failed_trial& found, shrink_outcome failure) {
     const shrink_outcome& smallest = bug.shrunk;
     const bool is_bug = is_new(found, bug, earlier_work);
     if (is_bug) result.shrink_seconds += seconds_since(start);
+    isolation_options bounded = request.isolation;
+    bounded.deadline = std::min(bounded.deadline, deadline_of_checks());
     try {
         if (is_bug && interruptions::came() == 0)
-            result.leak =
-                find_nondeterminism(app(), smallest.smallest, smallest.report, request.isolation);
+            result.leak = find_nondeterminism(app(), smallest.smallest, smallest.report, bounded);
     } catch (const interrupted&) {
-        result.facts.is_interrupted = true;  // the failure counts without this check
+        note_interruption();  // the failure counts without this check
     }
     if (findings* const store = request.store; store != nullptr) {
         if (is_bug && !result.leak && smallest.report.verdict == verdict::violated) {
@@ -251,7 +258,7 @@ void search_loop::try_inconclusive_on_base() {
 }
 
 search_result search_loop::finish() && {
-    workers_.set_deadline(real_clock::time_point::max());
+    workers_.set_deadline(deadline_of_checks());
     result.seconds = seconds();
     result.sensitive_to_time = triage_.delays().listed();
     if (triage_.delays().applies()) result.delay_max = triage_.delays().delay_max();

@@ -30,7 +30,7 @@ struct search_request {
     const subject& target;
     fault_plan plan{};
     isolation_options isolation{};
-    /// Real time after which the search ends. Reducing a new failure does not count.
+    /// Real time after which the search ends. Shrinking a new failure does not count.
     std::optional<std::chrono::nanoseconds> budget{};
     /// How long after the budget a running trial is abandoned, which then interrupts the search.
     /// Nothing: after a short time, and the search has only used up its budget.
@@ -105,6 +105,9 @@ class search_loop {
     [[nodiscard]] real_clock::time_point end_of_budget() const;
     /// Lets short trials end by themselves after the budget, and abandons long ones.
     [[nodiscard]] real_clock::time_point deadline_of_trials() const;
+    /// For the trials that examine a failure or check determinism. They have a deadline only if the
+    /// user wants no shrink, and so expects the command to end with its budget.
+    [[nodiscard]] real_clock::time_point deadline_of_checks() const;
     /// Ends the budget at this time, if that is earlier.
     void shorten_budget(real_clock::time_point);
     /// The time so far does not count.

@@ -527,7 +527,7 @@ void process_runner::expect_twin() { pool_->is_twin_expected_ = true; }
 
 bool process_runner::compare_with_twin(std::size_t trials_max) {
     if (pool_->leak_) return true;
-    twin_check::finding found = pool_->twin_.compare(pool_->options_, trials_max);
+    twin_check::finding found = pool_->twin_.compare(pool_->options_, trials_max, pool_->deadline_);
     pool_->leak_ = std::move(found.leak);
     return found.is_complete;
 }

@@ -157,9 +157,10 @@ class twin_check::twin_process {
         return questions_++;
     }
 
-    /// Returns nullopt if the twin has exited, or has no result. Throws interrupted after a signal.
-    /// Requires: no answer to this or a later question has been read.
-    [[nodiscard]] std::optional<twin_answer> answer(std::uint64_t question) {
+    /// Returns nullopt if the twin has exited, or has no result in time. Throws interrupted after a
+    /// signal. Requires: no answer to this or a later question has been read.
+    [[nodiscard]] std::optional<twin_answer> answer(
+        std::uint64_t question, std::chrono::steady_clock::time_point deadline) {
         const pipe_end& pipe = process_.pipe();
         for (;;) {
             if (const auto frame = frames_.next()) {
@@ -168,6 +169,7 @@ class twin_check::twin_process {
                 return answer.is_timed_out ? std::nullopt : std::optional(std::move(answer));
             }
             if (interruptions::came() != 0) throw interrupted();
+            if (std::chrono::steady_clock::now() > deadline) return std::nullopt;
             pollfd ready{pipe.descriptor(), POLLIN, 0};
             if (::poll(&ready, 1, worker::slice_ms(watchdog_)) > 0 &&
                 !pipe.read_more(frames_.incoming()))
@@ -176,7 +178,7 @@ class twin_check::twin_process {
     }
 
     [[nodiscard]] std::optional<twin_answer> ask(twin_question question) {
-        return answer(send(std::move(question)));
+        return answer(send(std::move(question)), std::chrono::steady_clock::time_point::max());
     }
 
    private:
@@ -217,7 +219,8 @@ void twin_check::begin(const isolation_options& options) {
     for (entry& each : sample_) ask_about(each);
 }
 
-twin_check::finding twin_check::compare(const isolation_options& options, std::size_t trials_max) {
+twin_check::finding twin_check::compare(const isolation_options& options, std::size_t trials_max,
+                                        std::chrono::steady_clock::time_point deadline) {
     if (sample_.empty()) return {std::nullopt, true};
     if (!start_twin(options)) return {};
     wait_beyond(first_time_);
@@ -225,7 +228,7 @@ twin_check::finding twin_check::compare(const isolation_options& options, std::s
     for (entry& each : std::span(sample_).first(std::min(sample_.size(), trials_max))) {
         ask_about(each);
         const sampled_trial& trial = each.trial;
-        const std::optional<twin_answer> answer = twin_->answer(each.question.value());
+        const std::optional<twin_answer> answer = twin_->answer(each.question.value(), deadline);
         result.is_complete = answer.has_value();
         if (!answer) break;
         if (answer->trace_hash == trial.trace_hash && answer->output_hash == trial.output_hash)

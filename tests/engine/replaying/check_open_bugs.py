@@ -88,6 +88,16 @@ class Windows(StoreCase):
         self.text(*SEARCH, "--base=../base", code=1)
 
 
+class Reasons(ClusterCase):
+    def test_a_line_of_each_start_is_not_quoted(self):
+        write("db.sh", "echo WARNING: saving may fail", "echo version 7",
+              "if [ -e lock ]; then echo locked; exit 1; fi", "touch lock; exec sleep 999")
+        self.cluster("node db: sh db.sh", "setup: sleep 1", "client: sleep 5")
+        report = self.report("run", "a.cluster", "--with=fault kill db", code=1)
+        self.assertEqual(report["violation"]["explanation"],
+                         "db exited with code 1; its last unusual output: locked")
+
+
 class Fixes(StoreCase):
     def test_a_higher_threshold_is_no_fix(self):
         self.build(batch=5)

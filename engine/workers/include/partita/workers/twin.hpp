@@ -39,7 +39,9 @@ class twin_check {
     /// long compare() waits.
     void begin(const isolation_options&);
     /// Waits however long the trials take. Throws interrupted after a signal.
-    [[nodiscard]] finding compare(const isolation_options&, std::size_t trials_max);
+    [[nodiscard]] finding compare(const isolation_options&, std::size_t trials_max,
+                                  std::chrono::steady_clock::time_point deadline =
+                                      std::chrono::steady_clock::time_point::max());
 
    private:
     class twin_process;
