@@ -154,10 +154,12 @@ schedule steadied(const schedule& failing, runner& trials, const fault_plan* pla
     plain.push_back(without({jitters ? "latency" : "seed"}));
     if (auto match = first_failing(plain, report, trials)) return *match;
     if (!jitters || (plan != nullptr && !plan->reverses(fault_kind::order))) return failing;
-    // Delay one message past the next event of its destination.
+    // Delay one message past the next event of its destination. A cluster has too many to try.
+    constexpr std::uint64_t work_max = 4'000'000;
     std::vector<schedule> late;
     for (const std::string_view label : report.sites) {
         if (!is_site_of(site_place::arriving, label)) continue;
+        if (late.size() * report.work > work_max) return failing;
         for (const schedule& each : plain) {
             late.push_back(each);
             late.back().deviations.push_back({"hold", site_label(label), {"past", "1"}});
