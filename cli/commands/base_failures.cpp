@@ -99,11 +99,19 @@ class base_checkout final : public base_build {
           options_(std::move(options)),
           paths_(checkouts_with(fs::canonical(options_.directory))) {}
 
-    [[nodiscard]] bool fails_equally(const schedule& input,
-                                     const violation& problem) const override {
-        const std::optional<replayed> old = is_of_named_test(input) ? std::nullopt : run(input);
-        return old && old->reproduces() &&
-               comparable(old->outcome.report.violation.value()) == comparable(problem);
+    [[nodiscard]] likeness likeness_of(const schedule& input,
+                                       const trial_report& report) const override {
+        const std::optional<other_trial> old = is_of_named_test(input) ? std::nullopt : run(input);
+        if (old && old->verdict == report.verdict && old->trace_hash == to_hex(report.trace_hash) &&
+            !report.violation)
+            return likeness::trace;
+        if (!old || old->verdict != verdict::violated || !report.violation) return likeness::none;
+        const violation here = comparable(report.violation.value());
+        const violation there = comparable(old->violation.value());
+        if (!same_failure(here, there)) return likeness::none;
+        if (here != there) return likeness::symptom;
+        if (old->trace_hash == to_hex(report.trace_hash)) return likeness::trace;
+        return old->has_met_all ? likeness::words : likeness::symptom;
     }
 
     [[nodiscard]] bool holds_only_there(const application& app,
@@ -127,14 +135,15 @@ class base_checkout final : public base_build {
     }
 
     [[nodiscard]] bool has_failure(const subject& target, const schedule& input,
-                                   const trial_report& report,
-                                   const search_origin& origin) const override {
+                                   const trial_report& report, const search_origin& origin,
+                                   std::optional<std::size_t> neighbours_max) const override {
         replayed present;
         present.app = target.app;
         present.outcome.replayed = input;
         present.outcome.report = report;
         present.property = target.property;
-        return have_failures({{own_counterexample(present, origin), present}}).front();
+        return have_failures({{own_counterexample(present, origin), present}}, neighbours_max)
+            .front();
     }
 
     [[nodiscard]] bool has_failure_of(const stored_schedule& input,
@@ -170,7 +179,7 @@ class base_checkout final : public base_build {
         std::vector<present_failure> open;
         std::ranges::copy_if(all, std::back_inserter(open), is_open);
         if (open.empty()) return;
-        const std::vector<bool> is_old = have_failures(open);
+        const std::vector<bool> is_old = have_failures(open, options_.neighbours_max);
         std::size_t index = 0;
         for (present_failure& each : all) {
             if (is_open(each)) each.in_base = is_old[index++];
@@ -194,8 +203,8 @@ class base_checkout final : public base_build {
         }
     }
 
-    [[nodiscard]] std::vector<bool> have_failures(
-        const std::vector<present_failure>& failures) const {
+    [[nodiscard]] std::vector<bool> have_failures(const std::vector<present_failure>& failures,
+                                                  std::optional<std::size_t> neighbours_max) const {
         std::vector<stored_schedule> inputs;
         inputs.reserve(failures.size());
         for (const present_failure& each : failures) {
@@ -206,7 +215,7 @@ class base_checkout final : public base_build {
                 !needs_of(*input.finding).has_narrow_window())
                 forget_plan(*input.finding);
         }
-        const std::vector<replayed> replays = replay_there(inputs);
+        const std::vector<replayed> replays = replay_there(inputs, neighbours_max);
         std::vector<bool> is_old(failures.size());
         for (std::size_t index = 0; index < failures.size(); ++index)
             is_old[index] = fails_alike(inputs[index], failures[index].replay, replays[index]);
@@ -221,30 +230,38 @@ class base_checkout final : public base_build {
                          "a failure", {});
     }
 
-    [[nodiscard]] std::vector<replayed> replay_there(std::vector<stored_schedule> inputs) const {
+    /// The counterpart of the working directory, which a campaign changes.
+    [[nodiscard]] fs::path directory() const {
+        return paths_.base / within_checkout(".", paths_).value();
+    }
+
+    [[nodiscard]] std::vector<replayed> replay_there(
+        std::vector<stored_schedule> inputs, std::optional<std::size_t> neighbours_max) const {
         const std::vector<std::string> command = command_for_base(invocation_, inputs, paths_);
         for (stored_schedule& each : inputs) each = as_input_of_base(invocation_, each, paths_);
-        // A campaign runs in the directory of its file.
-        const working_directory in_base(paths_.base / within_checkout(".", paths_).value());
-        return replay_in(invocation_, command, inputs, options_.arguments,
-                         search_path_in_base(paths_));
+        std::vector<std::string> arguments = options_.arguments;
+        arguments.push_back("--jobs=" + std::to_string(options_.isolation.jobs));
+        if (neighbours_max) arguments.push_back("--neighbours=" + std::to_string(*neighbours_max));
+        const working_directory in_base(directory());
+        return replay_in(invocation_, command, inputs, arguments, search_path_in_base(paths_));
     }
 
     /// Nothing unless the base can run the schedule as it is.
-    [[nodiscard]] std::optional<replayed> run(const schedule& input) const try {
+    [[nodiscard]] std::optional<other_trial> run(const schedule& input) const try {
         stored_schedule plain;
         plain.schedule = input;
         plain.text = masked(to_text(input));
-        replayed old = replay_there({plain}).front();
-        if (old.outcome.fit != replay_fit::exact) return std::nullopt;
-        return old;
+        const std::vector<std::string> command = command_for_base(invocation_, {plain}, paths_);
+        const std::string text = as_input_of_base(invocation_, plain, paths_).text;
+        const working_directory in_base(directory());
+        return run_in(command, text, options_.arguments, search_path_in_base(paths_));
     } catch (const failure&) {
         return std::nullopt;
     }
 
     [[nodiscard]] bool holds(const schedule& input) const {
-        const std::optional<replayed> old = run(input);
-        return old && old->outcome.report.verdict == verdict::holds;
+        const std::optional<other_trial> old = run(input);
+        return old && old->has_met_all && old->verdict == verdict::holds;
     }
 
     /// What the base prints has marks for secrets, and paths of its own.

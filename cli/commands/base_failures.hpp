@@ -24,7 +24,7 @@ struct present_failure {
 struct base_options {
     std::filesystem::path directory;     ///< a checkout in which the programs have been built
     std::string corpus_file;             ///< the base may have one at the same relative path
-    std::vector<std::string> arguments;  ///< further options for the replays
+    std::vector<std::string> arguments;  ///< further options for `run` and `regress`
     isolation_options isolation{};
     std::optional<std::size_t> neighbours_max{};
     std::set<std::string> tests{};  ///< the names of its tests, if they have been listed

@@ -115,7 +115,6 @@ campaign campaign_of(const session& invocation, const campaign_arguments& args) 
 
     base_options base = base_options_for(*args.base, args.workers);
     base.isolation.jobs = 1;
-    base.arguments.emplace_back("--jobs=1");
     bool has_replays = false;
     for (const campaign_line& each : work.lines) {
         has_replays = has_replays || std::holds_alternative<regression_search>(each.search);

@@ -240,9 +240,7 @@ base_options base_options_of(const regress_arguments& args) {
     base_options base = base_options_for(args.base.value(), args.workers);
     if (args.corpus) base.corpus_file = *args.corpus;
     base.neighbours_max = args.neighbours_max;
-    if (args.neighbours_max)
-        base.arguments.push_back("--neighbours=" + std::to_string(*args.neighbours_max));
-    if (args.jobs) base.arguments.push_back("--jobs=" + std::to_string(*args.jobs));
+    if (args.jobs) base.isolation.jobs = *args.jobs;
     return base;
 }
 

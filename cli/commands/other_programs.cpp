@@ -61,22 +61,47 @@ replayed answer_in(const json_reader& entry) {
     return result;
 }
 
-std::string output_of(const std::string& command) {
+std::string output_of(std::vector<std::string> words, const std::vector<std::string>& options,
+                      const std::optional<std::string>& search_path, const std::string& errors) {
+    if (interruptions::came() != 0) throw interrupted{};
+    words.front() = as_operand(words.front());
+    words.insert(words.end(), options.begin(), options.end());
+    const std::string command = (search_path ? "PATH=" + shell_line({*search_path}) + " " : "") +
+                                shell_line(words) + " </dev/null 2>" + shell_line({errors});
     const std::unique_ptr<FILE, int (*)(FILE*)> output(::popen(command.c_str(), "r"), &::pclose);
     std::string text;
     char block[4'096];
     while (output != nullptr && !std::feof(output.get()) && !std::ferror(output.get()))
         text.append(block, std::fread(block, 1, sizeof block, output.get()));
+    if (interruptions::came() != 0) throw interrupted{};
     return text;
 }
 
 }  // namespace
 
+std::optional<other_trial> run_in(std::vector<std::string> command, const std::string& text,
+                                  const std::vector<std::string>& options,
+                                  const std::optional<std::string>& search_path) {
+    const temporary_directory scratch;
+    const std::string file = scratch.path() / "trial.schedule";
+    write_file(file, text);
+    command.insert(command.end(), {"run", "--json", file});
+    const std::string output = output_of(std::move(command), options, search_path, "/dev/null");
+    const auto answer = read_json(output, file, {}, [](const json_reader& it) {
+        other_trial trial{.verdict = verdict_in(it["verdict"]),
+                          .violation = violation_in(it["violation"]),
+                          .trace_hash = it["trace_hash"].text(),
+                          .has_met_all = !it.has("not_met") || it["not_met"].items().empty()};
+        if (trial.violation) trial.violation->identity = identity_in(it["violation"]);
+        return trial;
+    });
+    return answer ? std::optional(*answer) : std::nullopt;
+}
+
 std::vector<replayed> replay_in(const session& invocation, const std::vector<std::string>& command,
                                 const std::vector<stored_schedule>& inputs,
                                 const std::vector<std::string>& options,
                                 const std::optional<std::string>& search_path) {
-    if (interruptions::came() != 0) throw interrupted{};
     const std::string& program = command.back();
     const temporary_directory scratch;
     std::vector<std::string> files;
@@ -91,13 +116,8 @@ std::vector<replayed> replay_in(const session& invocation, const std::vector<std
     }
     const std::string errors = scratch.path() / "errors";
     std::vector<std::string> words = command;
-    words.front() = as_operand(words.front());
     words.insert(words.end(), {"regress", "--json", "--from", scratch.path().string()});
-    words.insert(words.end(), options.begin(), options.end());
-    const std::string variable = search_path ? "PATH=" + shell_line({*search_path}) + " " : "";
-    const std::string output =
-        output_of(variable + shell_line(words) + " </dev/null 2>" + shell_line({errors}));
-    if (interruptions::came() != 0) throw interrupted{};
+    const std::string output = output_of(std::move(words), options, search_path, errors);
     auto answers = read_json(output, program, {}, [](const json_reader& all) {
         std::vector<replayed> replays;
         for (const json_reader& each : all.items()) replays.push_back(answer_in(each));

@@ -19,4 +19,17 @@ namespace partita::cli {
                                               const std::vector<std::string>& options = {},
                                               const std::optional<std::string>& search_path = {});
 
+struct other_trial {
+    partita::verdict verdict = partita::verdict::inconclusive;
+    std::optional<partita::violation> violation;
+    std::string trace_hash;    ///< hexadecimal
+    bool has_met_all = false;  ///< the sites of its deviations
+};
+
+/// The same for `run`, which repairs nothing. Returns nothing if the program refuses the schedule.
+[[nodiscard]] std::optional<other_trial> run_in(std::vector<std::string> command,
+                                                const std::string& text,
+                                                const std::vector<std::string>& options,
+                                                const std::optional<std::string>& search_path);
+
 }  // namespace partita::cli

@@ -1,6 +1,7 @@
 #include <engine/searching/earlier_bugs.hpp>
 
 #include <algorithm>
+#include <bit>
 
 #include <engine/searching/search.hpp>
 #include <partita/faults/kind.hpp>
@@ -13,6 +14,13 @@ namespace {
 
 /// Starting the program for a trial on the base takes as long as this many events.
 constexpr std::uint64_t base_start_work = 20'000;
+constexpr std::uint64_t first_work = 2'000'000;  // lets a short search examine all failures
+
+/// About what a shrink of this failure will take.
+std::uint64_t shrink_work_of(const trial_report& report) {
+    constexpr std::uint64_t whole_trials = 100;
+    return whole_trials * report.work;
+}
 
 std::string key_of(const failure_needs& needs) {
     const violation& symptom = needs.symptom;
@@ -31,6 +39,30 @@ bool may_shrink_apart(const failure_needs& drawn, const failure_needs& earlier) 
 }
 
 }  // namespace
+
+runner::sink comparing_runner::filtered(std::span<const trial_request> requests,
+                                        const sink& callback) {
+    if (is_old_) throw interrupted{};
+    return [this, requests, &callback](std::size_t index, const trial_report& report) {
+        constexpr std::size_t faults_max = 8;  // more may set off any bug
+        const schedule& candidate = *requests[index].base;
+        if (report.verdict == verdict::holds && controls_ < controls_max && !has_shifted_) {
+            ++controls_;
+            has_shifted_ = base_.likeness_of(candidate, report) != likeness::trace;
+        }
+        if (report.verdict != verdict::violated ||
+            !same_failure(report.violation.value(), symptom_))
+            return callback(index, report);
+        // The rest of a shrink mostly removes commands, which seldom leads to another bug.
+        const std::size_t faults = fault_count(candidate);
+        if (faults >= faults_ && !std::has_single_bit(++steps_)) return callback(index, report);
+        const likeness match = base_.likeness_of(candidate, report);
+        if (match == likeness::trace) return callback(index, without_failure(report));
+        faults_ = std::min(faults_, faults);
+        is_old_ = is_old_ || (match != likeness::none && faults <= faults_max);
+        callback(index, report);
+    };
+}
 
 std::vector<earlier_bugs::bug> earlier_bugs::bugs_with(const violation& problem) {
     std::vector<bug> all;
@@ -87,8 +119,8 @@ bool earlier_bugs::count_by_resemblance(const schedule& failing, const violation
 
 bool earlier_bugs::count_drawn(const schedule& failing, const trial_report& report,
                                std::uint64_t work) {
-    constexpr std::uint64_t first_work = 2'000'000;  // lets a short search examine all failures
-    constexpr std::uint64_t own_bug_divisor = 16;    // the verdict is violated in any case
+    constexpr std::uint64_t own_bug_divisor = 16;  // the verdict is violated in any case
+    constexpr int free_base_trials = 30;
     constexpr std::uint64_t other_window_factor = 3;
     const violation& problem = report.violation.value();
     const failure_needs needs = needs_of(request_.target.app, {failing, problem});
@@ -104,15 +136,40 @@ bool earlier_bugs::count_drawn(const schedule& failing, const trial_report& repo
         if (spent_work_ > share || (!is_of_base && !request_.shrinks))
             return count_unexamined(*earlier, failing);
     }
-    if (request_.base == nullptr || !request_.base->fails_equally(failing, problem)) return false;
+    if (request_.base == nullptr) return false;
+    const real_clock::time_point start = real_clock::now();
+    const likeness match = request_.base->likeness_of(failing, report);
+    if (++base_trials_ <= free_base_trials) extra_time_ += real_clock::now() - start;
+    const bool can_shrink = shrink_work_of(report) <= first_work + work / own_bug_divisor;
+    if (match == likeness::none || (match == likeness::symptom && can_shrink)) return false;
     spent_work_ += base_start_work;
     const bug old{needs, origin::base};
     examined_.emplace(key_of(needs.without_windows()), old);
-    return count(old, failing);
+    return match == likeness::symptom ? count_unexamined(old, failing) : count(old, failing);
+}
+
+bool earlier_bugs::asks_during_shrink(const trial_report& report) const {
+    return request_.base != nullptr && request_.shrinks && shrink_work_of(report) > first_work;
+}
+
+void earlier_bugs::count_in_base(const schedule& failing) {
+    (void)count_unexamined({{}, origin::base}, failing);
+}
+
+void earlier_bugs::charge_shrink(std::uint64_t work, std::chrono::nanoseconds time) {
+    constexpr std::uint64_t free_work = 50'000'000;  // two or three shrinks of a cluster
+    if (request_.skips_failures() && result_.bugs.empty() && work > first_work &&
+        free_work_ < free_work) {
+        free_work_ += work;
+        extra_time_ += time;
+    } else {
+        spent_work_ += work;
+    }
 }
 
 bool earlier_bugs::count_shrunk(const failing_schedule& drawn, const shrink_outcome& shrunk,
-                                const failure_needs& needs, std::uint64_t work) {
+                                const failure_needs& needs, bool keeps_timing) {
+    constexpr std::size_t nearest = 12;
     std::vector<bug> all = bugs_with(needs.symptom);
     // Two bugs can have the same needs, so the base is asked each time.
     std::erase_if(all, [&](const bug& it) {
@@ -121,13 +178,16 @@ bool earlier_bugs::count_shrunk(const failing_schedule& drawn, const shrink_outc
     if (all.empty()) {
         search_origin source = origin_of(request_.target, request_.plan);
         source.inputs[needs_input] = faults_text(needs);
+        // Neighbours only make up for what the change has moved, and far ones meet other bugs.
+        const bool stays_near = keeps_timing && needs.stalled.empty();
+        if (stays_near) source.plan.reset();
         if (request_.base == nullptr || shrunk.report.verdict != verdict::violated ||
-            !request_.base->has_failure(request_.target, shrunk.smallest, shrunk.report, source))
+            !request_.base->has_failure(request_.target, shrunk.smallest, shrunk.report, source,
+                                        stays_near ? std::optional(nearest) : std::nullopt))
             return false;
         all.push_back({in_base_.emplace_back(needs), origin::base});
-        work += 2 * base_start_work;
+        spent_work_ += 2 * base_start_work;
     }
-    spent_work_ += work;
     examined_.emplace(key_of(needs_of(request_.target.app, drawn).without_windows()), all.front());
     return count(all.front(), shrunk.smallest);
 }
@@ -143,8 +203,8 @@ bool earlier_bugs::count_listed(const schedule& failing, const trial_report& rep
     const base_build* const base = request_.base;
     if (base == nullptr) return false;
     const auto [entry, is_first] = examined_.try_emplace(key_of(needs));
-    if (is_first && (base->fails_equally(failing, problem) ||
-                     base->has_failure(request_.target, failing, report, {})))
+    if (is_first && (base->likeness_of(failing, report) >= likeness::words ||
+                     base->has_failure(request_.target, failing, report, {}, {})))
         entry->second = bug{needs, origin::base};
     const std::optional<bug>& old = entry->second;
     return old && (is_first ? count(*old, failing) : count_unexamined(*old, failing));

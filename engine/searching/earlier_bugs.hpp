@@ -1,17 +1,47 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include <engine/replaying/base_build.hpp>
 #include <engine/replaying/failure_needs.hpp>
+#include <engine/searching/filtering_runner.hpp>
 
 namespace partita::engine {
 
 struct search_request;
 struct search_result;
+
+/// Asks the base during a shrink. Dropping faults can lead from a new bug to an old one with its
+/// symptom, so a trial in which the change has no part is reported to hold. If the change only
+/// shifts the timing, the base fails too once few faults are left; the next run then throws
+/// interrupted.
+class comparing_runner final : public filtering_runner {
+   public:
+    comparing_runner(runner& next, const base_build& base, violation symptom)
+        : filtering_runner(next), base_(base), symptom_(std::move(symptom)) {}
+
+    [[nodiscard]] bool is_old() const { return is_old_; }
+    /// Whether the first candidates that hold, which are long, have the same traces on the base.
+    [[nodiscard]] bool keeps_timing() const { return controls_ == controls_max && !has_shifted_; }
+
+   private:
+    static constexpr int controls_max = 3;
+
+    sink filtered(std::span<const trial_request>, const sink& callback) override;
+
+    const base_build& base_;
+    violation symptom_;
+    std::size_t faults_ = SIZE_MAX;  // the fewest that have failed
+    std::uint64_t steps_ = 0;        // failures with no fewer
+    bool is_old_ = false;
+    int controls_ = 0;
+    bool has_shifted_ = false;
+};
 
 /// The bugs that a search does not report again: its own, those of `--skip-known`, and those of the
 /// base. Each function whose name begins with `count` returns whether it has counted the failure
@@ -32,11 +62,21 @@ class earlier_bugs {
                                    std::uint64_t work);
     /// For one that cannot be shrunk any more, because the search must end.
     [[nodiscard]] bool count_by_resemblance(const schedule& failing, const violation&);
-    /// After the shrink of `drawn`, which has taken that work.
+    /// After the shrink of `drawn`. See comparing_runner for `keeps_timing`.
     [[nodiscard]] bool count_shrunk(const failing_schedule& drawn, const shrink_outcome&,
-                                    const failure_needs&, std::uint64_t work);
+                                    const failure_needs&, bool keeps_timing);
+    /// For one that a comparing_runner has found old.
+    void count_in_base(const schedule& failing);
     /// For a source that lists its trials, which are short. It groups its own failures.
     [[nodiscard]] bool count_listed(const schedule& failing, const trial_report&);
+
+    /// Whether a search has time for so few shrinks like this one that it needs a comparing_runner.
+    [[nodiscard]] bool asks_during_shrink(const trial_report&) const;
+    /// For a shrink whose failure was not new.
+    void charge_shrink(std::uint64_t work, std::chrono::nanoseconds time);
+    /// One long shrink would use up a short budget, and leave a green result after a few trials. So
+    /// the first ones, and the first trials on the base, come on top of the budget.
+    [[nodiscard]] std::chrono::nanoseconds extra_time() const { return extra_time_; }
 
    private:
     enum class origin : std::uint8_t { search, corpus, base };
@@ -57,6 +97,9 @@ class earlier_bugs {
     /// By their symptoms and faults: the bugs of the failures that have been examined.
     std::map<std::string, std::optional<bug>> examined_;
     std::uint64_t spent_work_ = 0;  // on failures that were not new
+    std::uint64_t free_work_ = 0;   // the same, on top of the budget
+    int base_trials_ = 0;
+    std::chrono::nanoseconds extra_time_{0};
 };
 
 }  // namespace partita::engine

@@ -76,8 +76,9 @@ search_loop::search_loop(const search_request& own_request, fault_plan offered)
 real_clock::time_point search_loop::end_of_budget() const {
     if (!request.budget) return early_end_;
     const auto shrinking = std::chrono::duration_cast<real_clock::duration>(
-        std::chrono::duration<double>(request.shrinks ? result.shrink_seconds : 0));
-    return std::min(early_end_, budget_start_ + shrinking + *request.budget);
+        std::chrono::duration<double>(result.shrink_seconds));
+    const auto extra = request.shrinks ? shrinking + earlier_.extra_time() : real_clock::duration{};
+    return std::min(early_end_, budget_start_ + extra + *request.budget);
 }
 
 real_clock::time_point search_loop::deadline_of_trials() const {
@@ -113,8 +114,9 @@ double search_loop::seconds() const { return seconds_since(start_) - result.shri
 // ---- failures ----
 
 bool search_loop::count_if_known(const schedule& failing, const trial_report& report) {
-    return earlier_.count_drawn(failing, report, trials_.work()) ||
-           triage_.count_if_listed(failing, report);
+    const bool is_counted = earlier_.count_drawn(failing, report, trials_.work());
+    if (request.base != nullptr) workers_.set_deadline(deadline_of_trials());  // it may have moved
+    return is_counted || triage_.count_if_listed(failing, report);
 }
 
 void search_loop::announce(const schedule& failing, const trial_report& report) {
@@ -146,7 +148,7 @@ bool search_loop::take_failure(const schedule& failing, const trial_report& repo
     return continues;
 }
 
-bug_group search_loop::reduced(const schedule& failing, shrink_outcome failure) {
+bug_group search_loop::reduced(const schedule& failing, shrink_outcome failure, runner& next) {
     const reduction_options options{
         .shrink = {.plan = request.plan,
                    .fixed_parameters = parameters_in(request.target.base.application),
@@ -155,12 +157,12 @@ bug_group search_loop::reduced(const schedule& failing, shrink_outcome failure) 
         .is_known = [this](const failure_needs& it) {
             return bug_with(result.bugs, it) != nullptr;
         }};
-    counting_runner trials(trials_, shrinks_ ? request.on_shrink_trial : nullptr);
+    counting_runner trials(next, shrinks_ ? request.on_shrink_trial : nullptr);
     return {reduce_failure(app(), std::move(failure), trials, triage_.delays(), options), failing};
 }
 
 /// Gives the bug its needs, and counts it under an earlier one if it can.
-bool search_loop::is_new(const failed_trial& found, bug_group& bug, std::uint64_t earlier_work) {
+bool search_loop::is_new(const failed_trial& found, bug_group& bug, bool keeps_timing) {
     const failing_schedule drawn{found.first, found.second.violation.value()};
     const shrink_outcome& shrunk = bug.shrunk;
     // A failure that does not repeat has no violation.
@@ -173,7 +175,7 @@ bool search_loop::is_new(const failed_trial& found, bug_group& bug, std::uint64_
         if (shrinks_ && shrunk.report.verdict == verdict::violated &&
             (request.store != nullptr || bug.needs.stalled.empty()))
             bug.needs = measured_needs(app(), shrunk.smallest, shrunk.report, trials_);
-        return !earlier_.count_shrunk(drawn, shrunk, bug.needs, trials_.work() - earlier_work);
+        return !earlier_.count_shrunk(drawn, shrunk, bug.needs, keeps_timing);
     } catch (const interrupted&) {
         result.facts.is_interrupted = true;
     }
@@ -186,9 +188,16 @@ bool search_loop::is_new(const failed_trial& found, bug_group& bug, std::uint64_
 bool search_loop::add_bug(const failed_trial& found, shrink_outcome failure) {
     const real_clock::time_point start = real_clock::now();
     const std::uint64_t earlier_work = trials_.work();
-    bug_group bug = reduced(found.first, std::move(failure));
+    std::optional<comparing_runner> comparing;
+    if (earlier_.asks_during_shrink(found.second))
+        comparing.emplace(trials_, *request.base, found.second.violation.value());
+    bug_group bug = reduced(found.first, std::move(failure),
+                            comparing ? static_cast<runner&>(*comparing) : trials_);
     const shrink_outcome& smallest = bug.shrunk;
-    const bool is_bug = is_new(found, bug, earlier_work);
+    const bool is_old = comparing && comparing->is_old();
+    if (is_old) earlier_.count_in_base(smallest.smallest);
+    const bool is_bug = !is_old && is_new(found, bug, comparing && comparing->keeps_timing());
+    if (!is_bug) earlier_.charge_shrink(trials_.work() - earlier_work, real_clock::now() - start);
     if (is_bug) result.shrink_seconds += seconds_since(start);
     isolation_options bounded = request.isolation;
     bounded.deadline = std::min(bounded.deadline, deadline_of_checks());

@@ -144,8 +144,8 @@ class search_loop {
    private:
     [[nodiscard]] const application& app() const { return request.target.app; }
     void publish(const schedule& failing, const trial_report&);
-    [[nodiscard]] bug_group reduced(const schedule& failing, shrink_outcome);
-    [[nodiscard]] bool is_new(const failed_trial&, bug_group&, std::uint64_t earlier_work);
+    [[nodiscard]] bug_group reduced(const schedule& failing, shrink_outcome, runner&);
+    [[nodiscard]] bool is_new(const failed_trial&, bug_group&, bool keeps_timing);
     [[nodiscard]] bool add_bug(const failed_trial&, shrink_outcome);
     void try_inconclusive_on_base();
     void check_determinism();

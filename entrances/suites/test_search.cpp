@@ -151,7 +151,7 @@ std::optional<known_bugs> test_search::skipped_bugs(const subject& target) const
 bool test_search::count_if_old(const schedule& failing, const trial_report& report,
                                excuse_counts& excuses) const {
     if (context_.base == nullptr ||
-        !context_.base->has_failure(context_.subject_of(test_, {}), failing, report, {}))
+        !context_.base->has_failure(context_.subject_of(test_, {}), failing, report, {}, {}))
         return false;
     excuses.add(excused_trials{excuse::baseline, {"base"}, 1, failing});
     return true;
