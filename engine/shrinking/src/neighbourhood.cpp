@@ -135,10 +135,6 @@ class neighbourhood_search {
         if (budget_.is_spent() || (!moves_among_events_ && !depends_on_time())) return {};
         begin();
         while (!tasks_.empty() && !result_.failing && !budget_.is_spent()) {
-            if (is_world_due()) {
-                try_world();
-                continue;
-            }
             expect_next_tasks();
             const task next = std::move(tasks_.extract(tasks_.begin()).mapped());
             if (next.place == seed_place) {
@@ -274,22 +270,6 @@ class neighbourhood_search {
             if (const auto input = first_trial_of(next))
                 next.ahead = workers_->expect_traced(*input);
         }
-    }
-
-    /// An edit that shifts the time of one election changes all later ones, which no move of a
-    /// fault undoes. So once the best moves have had their turn, other seeds get half of the
-    /// trials.
-    [[nodiscard]] bool is_world_due() const {
-        constexpr std::size_t first_moves = 16;
-        return moves_among_events_ && depends_on_seed_ &&
-               result_.neighbours >= first_moves + 2 * worlds_;
-    }
-
-    void try_world() {
-        constexpr std::size_t first_seed = 1'000;  // beyond those of try_seed()
-        variant values = points_.original();
-        values.seed = std::to_string(first_seed + worlds_++);
-        depends_on_seed_ = visit(values).shape != first_shape_;
     }
 
     void try_seed(task next) {
@@ -492,9 +472,6 @@ class neighbourhood_search {
     std::uint64_t first_shape_ = 0;
     bool misses_site_ = false;
     bool is_first_in_place_ = false;
-
-    std::size_t worlds_ = 0;
-    bool depends_on_seed_ = true;
     std::multimap<std::uint64_t, task> tasks_;      // by cost, then in the order added
     std::map<std::string, run_summary> summaries_;  // by schedule
     std::map<std::pair<std::size_t, std::string>, std::vector<placement>> placements_;  // by probe
