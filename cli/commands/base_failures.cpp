@@ -102,15 +102,15 @@ class base_checkout final : public base_build {
     [[nodiscard]] likeness likeness_of(const schedule& input,
                                        const trial_report& report) const override {
         const std::optional<other_trial> old = is_of_named_test(input) ? std::nullopt : run(input);
-        if (old && old->verdict == report.verdict && old->trace_hash == to_hex(report.trace_hash) &&
-            !report.violation)
-            return likeness::trace;
-        if (!old || old->verdict != verdict::violated || !report.violation) return likeness::none;
+        if (!old || old->verdict != report.verdict) return likeness::none;
+        const bool has_trace = old->trace_hash == to_hex(report.trace_hash);
+        if (report.verdict != verdict::violated)
+            return has_trace ? likeness::trace : likeness::none;
         const violation here = comparable(report.violation.value());
         const violation there = comparable(old->violation.value());
         if (!same_failure(here, there)) return likeness::none;
         if (here != there) return likeness::symptom;
-        if (old->trace_hash == to_hex(report.trace_hash)) return likeness::trace;
+        if (has_trace) return likeness::trace;
         return old->has_met_all ? likeness::words : likeness::symptom;
     }
 

@@ -1,7 +1,6 @@
 #include <engine/searching/earlier_bugs.hpp>
 
 #include <algorithm>
-#include <bit>
 
 #include <engine/searching/search.hpp>
 #include <partita/faults/kind.hpp>
@@ -39,30 +38,6 @@ bool may_shrink_apart(const failure_needs& drawn, const failure_needs& earlier) 
 }
 
 }  // namespace
-
-runner::sink comparing_runner::filtered(std::span<const trial_request> requests,
-                                        const sink& callback) {
-    if (is_old_) throw interrupted{};
-    return [this, requests, &callback](std::size_t index, const trial_report& report) {
-        constexpr std::size_t faults_max = 8;  // more may set off any bug
-        const schedule& candidate = *requests[index].base;
-        if (report.verdict == verdict::holds && controls_ < controls_max && !has_shifted_) {
-            ++controls_;
-            has_shifted_ = base_.likeness_of(candidate, report) != likeness::trace;
-        }
-        if (report.verdict != verdict::violated ||
-            !same_failure(report.violation.value(), symptom_))
-            return callback(index, report);
-        // The rest of a shrink mostly removes commands, which seldom leads to another bug.
-        const std::size_t faults = fault_count(candidate);
-        if (faults >= faults_ && !std::has_single_bit(++steps_)) return callback(index, report);
-        const likeness match = base_.likeness_of(candidate, report);
-        if (match == likeness::trace) return callback(index, without_failure(report));
-        faults_ = std::min(faults_, faults);
-        is_old_ = is_old_ || (match != likeness::none && faults <= faults_max);
-        callback(index, report);
-    };
-}
 
 std::vector<earlier_bugs::bug> earlier_bugs::bugs_with(const violation& problem) {
     std::vector<bug> all;
@@ -140,6 +115,7 @@ bool earlier_bugs::count_drawn(const schedule& failing, const trial_report& repo
     const real_clock::time_point start = real_clock::now();
     const likeness match = request_.base->likeness_of(failing, report);
     if (++base_trials_ <= free_base_trials) extra_time_ += real_clock::now() - start;
+    if (match != likeness::none) base_symptoms_.add(problem);
     const bool can_shrink = shrink_work_of(report) <= first_work + work / own_bug_divisor;
     if (match == likeness::none || (match == likeness::symptom && can_shrink)) return false;
     spent_work_ += base_start_work;
@@ -148,8 +124,12 @@ bool earlier_bugs::count_drawn(const schedule& failing, const trial_report& repo
     return match == likeness::symptom ? count_unexamined(old, failing) : count(old, failing);
 }
 
-bool earlier_bugs::asks_during_shrink(const trial_report& report) const {
-    return request_.base != nullptr && request_.shrinks && shrink_work_of(report) > first_work;
+std::unique_ptr<comparing_runner> earlier_bugs::comparison_for(const trial_report& report,
+                                                               runner& next) {
+    if (request_.base == nullptr || !request_.shrinks || shrink_work_of(report) <= first_work)
+        return nullptr;
+    return std::make_unique<comparing_runner>(next, *request_.base, report.violation.value(),
+                                              base_symptoms_);
 }
 
 void earlier_bugs::count_in_base(const schedule& failing) {
@@ -186,6 +166,7 @@ bool earlier_bugs::count_shrunk(const failing_schedule& drawn, const shrink_outc
                                         stays_near ? std::optional(nearest) : std::nullopt))
             return false;
         all.push_back({in_base_.emplace_back(needs), origin::base});
+        base_symptoms_.add(needs.symptom);
         spent_work_ += 2 * base_start_work;
     }
     examined_.emplace(key_of(needs_of(request_.target.app, drawn).without_windows()), all.front());

@@ -3,45 +3,19 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include <engine/replaying/base_build.hpp>
 #include <engine/replaying/failure_needs.hpp>
-#include <engine/searching/filtering_runner.hpp>
+#include <engine/searching/comparing_runner.hpp>
 
 namespace partita::engine {
 
 struct search_request;
 struct search_result;
-
-/// Asks the base during a shrink. Dropping faults can lead from a new bug to an old one with its
-/// symptom, so a trial in which the change has no part is reported to hold. If the change only
-/// shifts the timing, the base fails too once few faults are left; the next run then throws
-/// interrupted.
-class comparing_runner final : public filtering_runner {
-   public:
-    comparing_runner(runner& next, const base_build& base, violation symptom)
-        : filtering_runner(next), base_(base), symptom_(std::move(symptom)) {}
-
-    [[nodiscard]] bool is_old() const { return is_old_; }
-    /// Whether the first candidates that hold, which are long, have the same traces on the base.
-    [[nodiscard]] bool keeps_timing() const { return controls_ == controls_max && !has_shifted_; }
-
-   private:
-    static constexpr int controls_max = 3;
-
-    sink filtered(std::span<const trial_request>, const sink& callback) override;
-
-    const base_build& base_;
-    violation symptom_;
-    std::size_t faults_ = SIZE_MAX;  // the fewest that have failed
-    std::uint64_t steps_ = 0;        // failures with no fewer
-    bool is_old_ = false;
-    int controls_ = 0;
-    bool has_shifted_ = false;
-};
 
 /// The bugs that a search does not report again: its own, those of `--skip-known`, and those of the
 /// base. Each function whose name begins with `count` returns whether it has counted the failure
@@ -70,8 +44,9 @@ class earlier_bugs {
     /// For a source that lists its trials, which are short. It groups its own failures.
     [[nodiscard]] bool count_listed(const schedule& failing, const trial_report&);
 
-    /// Whether a search has time for so few shrinks like this one that it needs a comparing_runner.
-    [[nodiscard]] bool asks_during_shrink(const trial_report&) const;
+    /// Null without a base, or if a search has time for many shrinks like this one.
+    [[nodiscard]] std::unique_ptr<comparing_runner> comparison_for(const trial_report&,
+                                                                   runner& next);
     /// For a shrink whose failure was not new.
     void charge_shrink(std::uint64_t work, std::chrono::nanoseconds time);
     /// One long shrink would use up a short budget, and leave a green result after a few trials. So
@@ -94,6 +69,7 @@ class earlier_bugs {
     const search_request& request_;
     search_result& result_;
     std::vector<failure_needs> in_base_;
+    symptom_set base_symptoms_;
     /// By their symptoms and faults: the bugs of the failures that have been examined.
     std::map<std::string, std::optional<bug>> examined_;
     std::uint64_t spent_work_ = 0;  // on failures that were not new

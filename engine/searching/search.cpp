@@ -162,7 +162,7 @@ bug_group search_loop::reduced(const schedule& failing, shrink_outcome failure, 
 }
 
 /// Gives the bug its needs, and counts it under an earlier one if it can.
-bool search_loop::is_new(const failed_trial& found, bug_group& bug, bool keeps_timing) {
+bool search_loop::is_new(const failed_trial& found, bug_group& bug, comparing_runner* comparing) {
     const failing_schedule drawn{found.first, found.second.violation.value()};
     const shrink_outcome& shrunk = bug.shrunk;
     // A failure that does not repeat has no violation.
@@ -171,11 +171,16 @@ bool search_loop::is_new(const failed_trial& found, bug_group& bug, bool keeps_t
             .without_windows();
     try {
         if (interruptions::came() != 0) throw interrupted{};
+        if (comparing != nullptr && comparing->is_old(shrunk.smallest)) {
+            earlier_.count_in_base(shrunk.smallest);
+            return false;
+        }
         // A suite has no store, and tells its races apart by their tests.
         if (shrinks_ && shrunk.report.verdict == verdict::violated &&
             (request.store != nullptr || bug.needs.stalled.empty()))
             bug.needs = measured_needs(app(), shrunk.smallest, shrunk.report, trials_);
-        return !earlier_.count_shrunk(drawn, shrunk, bug.needs, keeps_timing);
+        return !earlier_.count_shrunk(drawn, shrunk, bug.needs,
+                                      comparing != nullptr && comparing->keeps_timing());
     } catch (const interrupted&) {
         result.facts.is_interrupted = true;
     }
@@ -188,15 +193,11 @@ bool search_loop::is_new(const failed_trial& found, bug_group& bug, bool keeps_t
 bool search_loop::add_bug(const failed_trial& found, shrink_outcome failure) {
     const real_clock::time_point start = real_clock::now();
     const std::uint64_t earlier_work = trials_.work();
-    std::optional<comparing_runner> comparing;
-    if (earlier_.asks_during_shrink(found.second))
-        comparing.emplace(trials_, *request.base, found.second.violation.value());
+    const auto comparing = earlier_.comparison_for(found.second, trials_);
     bug_group bug = reduced(found.first, std::move(failure),
                             comparing ? static_cast<runner&>(*comparing) : trials_);
     const shrink_outcome& smallest = bug.shrunk;
-    const bool is_old = comparing && comparing->is_old();
-    if (is_old) earlier_.count_in_base(smallest.smallest);
-    const bool is_bug = !is_old && is_new(found, bug, comparing && comparing->keeps_timing());
+    const bool is_bug = is_new(found, bug, comparing.get());
     if (!is_bug) earlier_.charge_shrink(trials_.work() - earlier_work, real_clock::now() - start);
     if (is_bug) result.shrink_seconds += seconds_since(start);
     isolation_options bounded = request.isolation;

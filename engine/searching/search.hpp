@@ -145,7 +145,7 @@ class search_loop {
     [[nodiscard]] const application& app() const { return request.target.app; }
     void publish(const schedule& failing, const trial_report&);
     [[nodiscard]] bug_group reduced(const schedule& failing, shrink_outcome, runner&);
-    [[nodiscard]] bool is_new(const failed_trial&, bug_group&, bool keeps_timing);
+    [[nodiscard]] bool is_new(const failed_trial&, bug_group&, comparing_runner*);
     [[nodiscard]] bool add_bug(const failed_trial&, shrink_outcome);
     void try_inconclusive_on_base();
     void check_determinism();

@@ -1,0 +1,69 @@
+#include <engine/searching/comparing_runner.hpp>
+
+#include <algorithm>
+
+#include <partita/schedules/shrink.hpp>
+
+namespace partita::engine {
+
+void symptom_set::add(const violation& problem) {
+    if (!contains(problem)) all_.push_back(problem);
+}
+
+bool symptom_set::contains(const violation& problem) const {
+    return std::ranges::any_of(all_,
+                               [&](const violation& it) { return same_failure(it, problem); });
+}
+
+bool comparing_runner::has_symptom(const trial_report& report) const {
+    return report.verdict == verdict::violated && same_failure(report.violation.value(), symptom_);
+}
+
+runner::sink comparing_runner::filtered(std::span<const trial_request> requests,
+                                        const sink& callback) {
+    if (has_failed_there_) throw interrupted{};
+    return [this, requests, &callback](std::size_t index, const trial_report& report) {
+        constexpr std::size_t faults_max = 8;  // more may set off any bug
+        constexpr std::uint64_t steps_per_question = 4;
+        const schedule& candidate = *requests[index].base;
+        if (report.verdict == verdict::holds && controls_ < controls_max && !has_shifted_) {
+            ++controls_;
+            has_shifted_ = base_.likeness_of(candidate, report) != likeness::trace;
+        }
+        if (!has_symptom(report)) return callback(index, report);
+        // The other steps mostly remove commands, which seldom leads to another bug.
+        const std::size_t faults = fault_count(candidate);
+        steps_ += faults >= faults_ ? 1 : 0;
+        if (faults >= faults_ && steps_ % steps_per_question != 0) return callback(index, report);
+        const likeness match = base_.likeness_of(candidate, report);
+        if (match != likeness::none) in_base_.add(symptom_);
+        if (match == likeness::trace) return callback(index, without_failure(report));
+        faults_ = std::min(faults_, faults);
+        has_failed_there_ = has_failed_there_ || (match != likeness::none && faults <= faults_max);
+        callback(index, report);
+    };
+}
+
+/// Whether it seldom fails with other random numbers.
+bool comparing_runner::needs_luck(schedule input) {
+    constexpr int first_seed = 100;
+    constexpr int seeds = 6;
+    int failures = 0;
+    for (int seed = first_seed; seed < first_seed + seeds; ++seed) {
+        input.application.parameters["seed"] = std::to_string(seed);
+        failures += has_symptom(trials_.run_one({&input, {}, wanted::verdict})) ? 1 : 0;
+    }
+    return failures <= 1;
+}
+
+// A change that shifts even the trial without faults acts like another seed. So a failure that
+// needs luck would hold on the base whether or not the change has caused it.
+bool comparing_runner::is_old(const schedule& shrunk) {
+    if (has_failed_there_) return true;
+    if (!has_shifted_ || !in_base_.contains(symptom_)) return false;
+    const schedule calm{shrunk.application, {}, {}};
+    const trial_report report = trials_.run_one({&calm, {}, wanted::verdict});
+    return base_.likeness_of(calm, report) != likeness::trace && needs_luck(shrunk);
+}
+
+}  // namespace partita::engine
