@@ -433,9 +433,7 @@ class cluster_actor final : public operated_actor {
 
     void on_process_line(context& self, job_id job, output_stream stream, std::string_view line) {
         check_line(self, line);
-        if (host().role == host_role::server && options_.waits_for_setup &&
-            !options_.has_start_sites && !resources_.has_ended_setup)
-            keep_routine_line(resources_.routine_lines, line);
+        if (host().role == host_role::server) routine_.keep(line, timing_.is_first(), self.now());
         if (host().role != host_role::server && options_.prints_history &&
             stream == output_stream::standard_output &&
             (!host().may_print_logs || is_history_event(line))) {
@@ -452,12 +450,12 @@ class cluster_actor final : public operated_actor {
         const bool is_killed = !is_program_running() || end.follows_program ||
                                (has_lost_child_ && end.failure.signal == "SIGKILL");
         if ((has_crashed(end) || !is_killed) && !(is_excused && grant(excuse::disk_exit)))
-            note_exit(self, without_routine_lines(end, resources_), true);
+            note_exit(self, routine_.removed_from(end, timing_.is_first()), true);
         server_->on_end(self, job, end);
     }
 
     void on_end(context& self, const program_end& whole) override {
-        const program_end end = without_routine_lines(whole, resources_);
+        const program_end end = routine_.removed_from(whole, timing_.is_first());
         const bool is_server = host().role == host_role::server;
         const bool has_lost_child = has_lost_child_;
         const bool is_excused =
@@ -506,7 +504,7 @@ class cluster_actor final : public operated_actor {
         self.note(program_killed{end.description});
         was_ended_by_fault_ = !state().is_held;
         if (is_failure || host().is_faulty)
-            note_exit(self, without_routine_lines(end, resources_), is_failure);
+            note_exit(self, routine_.removed_from(end, timing_.is_first()), is_failure);
         if (server_) server_->on_end(self, adapter_server::program, end);
     }
 
@@ -566,6 +564,7 @@ class cluster_actor final : public operated_actor {
     std::optional<adapter_server> server_;
     std::optional<checker_verdict> checker_;  // of the last one that has started
     restart_timing timing_{options_.host};
+    routine_output routine_{resources_, options_.waits_for_setup && !options_.has_start_sites};
     std::shared_ptr<void> lifetime_ = std::make_shared<bool>();  // for those that call from outside
     std::size_t hook_ = 0;                                       // how many have started
     job_id hook_job_ = 0;

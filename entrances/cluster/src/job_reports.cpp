@@ -20,9 +20,15 @@ namespace {
 
 constexpr std::size_t quoted_bytes_max = 200;
 
-std::string quoted_words(std::string_view line) {
+/// Its stable words, and after a line break its end. Numbers at the start of a line are usually a
+/// time, but those at its end may be the news.
+std::string routine_key(std::string_view line) {
+    constexpr std::size_t end_bytes = 24;
     line.remove_prefix(std::min(line.find_first_not_of(" \t"), line.size()));
-    return stable_words(line.substr(0, quoted_bytes_max));
+    line = line.substr(0, quoted_bytes_max);
+    line = line.substr(0, line.find_last_not_of(" \t") + 1);
+    return (stable_words(line) + "\n")
+        .append(line.substr(line.size() - std::min(line.size(), end_bytes)));
 }
 
 }  // namespace
@@ -43,23 +49,29 @@ program_end with_last_output(program_end end, const std::deque<std::string>& las
     return end;
 }
 
-void keep_routine_line(std::set<std::string>& routine, std::string_view line) {
+void routine_output::keep(std::string_view line, bool is_first, time_point now) const {
     constexpr std::size_t lines_max = 1'024;
-    if (routine.size() == lines_max) return;
-    if (std::string words = quoted_words(line); !words.empty()) routine.insert(std::move(words));
+    constexpr time_point first_moment(std::chrono::milliseconds(100));
+    const bool is_routine = has_setup ? !shared.has_ended_setup : is_first && now < first_moment;
+    if (!is_routine || shared.routine_lines.size() == lines_max) return;
+    if (std::string key = routine_key(line); key.front() != '\n')
+        shared.routine_lines.insert(std::move(key));
 }
 
-program_end without_routine_lines(program_end end, const supervised_resources& shared) {
+program_end routine_output::removed_from(program_end end, bool is_first) const {
     constexpr std::ptrdiff_t lines_max = 3;
     program_failure& failure = end.failure;
     const std::string words = stable_words(failure.description);
-    const auto is_quoted = [&](const std::string& it) { return words.find(it) != words.npos; };
-    if (!shared.has_ended_setup || failure.lines.empty() ||
+    const auto is_quoted = [&](const std::string& it) {
+        return words.find(it.substr(0, it.find('\n'))) != words.npos;
+    };
+    const bool is_later = has_setup ? shared.has_ended_setup : !is_first;
+    if (!is_later || end.status == 0 || failure.lines.empty() ||
         std::ranges::none_of(shared.routine_lines, is_quoted))
         return end;
     std::vector<std::string> lines;
     for (const std::string& each : failure.lines) {
-        if (!shared.routine_lines.contains(quoted_words(each)))
+        if (!shared.routine_lines.contains(routine_key(each)))
             lines.push_back(without_controls(each, quoted_bytes_max));
     }
     // A clean-up may follow the line that gives the reason.

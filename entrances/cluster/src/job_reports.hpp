@@ -19,11 +19,17 @@ void keep_last_output(std::deque<std::string>& last_output, output_stream, std::
 /// Checkers and the commands of a set-up or an operator often give their reason on standard output.
 [[nodiscard]] program_end with_last_output(program_end, const std::deque<std::string>& last_output);
 
-/// For the set-up, whose lines each trial without faults prints too.
-void keep_routine_line(std::set<std::string>& routine, std::string_view line);
-/// Such a line, as a warning at each start, is not the reason of an exit. Changes only the
-/// description of the failure, because the rest is part of traces and identities.
-[[nodiscard]] program_end without_routine_lines(program_end, const supervised_resources&);
+/// The lines that servers print in each trial, such as a banner: those of the set-up, or else of
+/// the first moment. `is_first`: the program has started with the trial.
+struct routine_output {
+    supervised_resources& shared;
+    bool has_setup = false;  ///< which no fault disturbs
+
+    void keep(std::string_view line, bool is_first, time_point now) const;
+    /// They are not the reason of an exit. Changes only the description of the failure, because the
+    /// rest is part of traces and identities.
+    [[nodiscard]] program_end removed_from(program_end, bool is_first) const;
+};
 
 /// Notes program_exit, and attaches a failure.
 void note_program_exit(context&, const cluster_host&, supervised_resources&, const program_end&,

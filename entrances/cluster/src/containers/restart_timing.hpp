@@ -20,6 +20,8 @@ class restart_timing {
 
     void on_start(time_point now);
     [[nodiscard]] time_point last_start() const { return start_; }
+    /// Whether that was the start of the trial.
+    [[nodiscard]] bool is_first() const { return start_ == time_point{}; }
     /// The program has exited without a fault. Returns the pause before its next start, or nothing
     /// if its policy has none.
     [[nodiscard]] std::optional<duration> on_exit(time_point now, int status);

@@ -89,7 +89,7 @@ struct supervised_resources : trial_resources {
     /// The servers that have done their work during the set-up and exited. They stay down.
     std::set<node_id> finished{};
     bool has_ended_setup = false;
-    /// The stable words of the lines that servers have printed before that.
+    /// What servers print at each start.
     std::set<std::string> routine_lines{};
     /// The declared ports on which each container has listened, and whether it does now.
     std::map<node_id, std::map<std::uint16_t, bool>> ports{};
