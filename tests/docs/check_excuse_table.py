@@ -3,8 +3,6 @@ import pathlib
 import re
 import sys
 
-# Only actors in C++ can reach this excuse, and no built-in application does.
-WITHOUT_TEST = {"overlap"}
 # These use excuses only as sample values.
 SAMPLE_USERS = {"excuses_test.cpp", "excuse_report_test.cpp"}
 
@@ -23,6 +21,5 @@ tests = "".join(it.read_text() for pattern in ("check_*.py", "*_test.cpp")
 untested = {name for value, name in rows if not re.search(
     rf'excuse::{value}\b|no-excuse=([\w-]+,)*{name}(?![\w-])|assert_hides\("{name}"'
     rf'|"{name}".*excuses|excuses.*\s*[\[{{]"{name}"', tests)}
-problems += [f"no test names {it}" for it in sorted(untested - WITHOUT_TEST)]
-problems += [f"remove {it} from WITHOUT_TEST" for it in sorted(WITHOUT_TEST - untested)]
+problems += [f"no test names {it}" for it in sorted(untested)]
 sys.exit("\n".join(problems) if problems or not rows else 0)

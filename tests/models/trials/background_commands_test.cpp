@@ -1,11 +1,13 @@
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <chrono>
 
 #include <partita/applications/kv.hpp>
 #include <partita/faults/kind.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/schedules/codec.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/trials/application.hpp>
 #include <partita/trials/explore.hpp>
 #include <partita/trials/run.hpp>
@@ -57,6 +59,35 @@ std::string history_text(const outcome& trial) {
                 std::to_string(each.responded_position) + " " + each.shown + "; ";
     }
     return text;
+}
+
+TEST(background_commands, a_search_excuses_a_failure_of_an_undeclared_overlap) {
+    const auto visit = [](fiber_context& self, const command&) {
+        self.sleep(1s);
+        return response::ok();
+    };
+    const application app =
+        define_application("one-at-a-time")
+            .command({.usage = "visit", .run = visit, .arguments = no_arguments()})
+            .workload({"n1 visit"})
+            .always("alone", "no two visits overlap", [](const evidence& observed) {
+                const auto overlaps = [](const operation& one, const operation& next) {
+                    return one.invoked_position < next.responded_position &&
+                           next.invoked_position < one.responded_position;
+                };
+                return std::ranges::adjacent_find(observed.history, overlaps) ==
+                               observed.history.end()
+                           ? std::nullopt
+                           : std::optional(finding{"overlap", "two visits"});
+            });
+    const auto search = [&](const char* refused) {
+        return explore(app, {app.name, {{"no-excuse", refused}}},
+                       fault_plan::of(fault_kind::omission), {.trials_max = 100});
+    };
+    const explore_outcome usual = search("none");
+    EXPECT_FALSE(usual.found);
+    EXPECT_NE(usual.excuses.trials_of(excuse::overlap), 0U);
+    EXPECT_TRUE(search("overlap").found);
 }
 
 TEST(background_commands, overlap_later_steps_and_update_the_model_in_response_order) {
