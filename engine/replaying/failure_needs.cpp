@@ -20,6 +20,7 @@ namespace {
 
 constexpr std::array<std::string_view, 4> window_names{"unknown", "assumed", "narrow", "wide"};
 constexpr std::string_view any_target = "*";
+constexpr char spared_mark = '-';
 
 /// Replicas, and the files of a series, differ only in their numbers.
 std::string only_letters(std::string_view name) {
@@ -30,9 +31,15 @@ std::string only_letters(std::string_view name) {
     return letters;
 }
 
+std::string one_word(std::string_view name) {
+    std::string word(name);
+    std::erase(word, ' ');
+    return word;
+}
+
 std::set<std::string> places_of_stalls(const schedule& input) {
     std::set<std::string> places;
-    for (const std::string& each : stalled_functions(input)) places.insert(only_letters(each));
+    for (const std::string& each : stalled_functions(input)) places.insert(one_word(each));
     return places;
 }
 
@@ -202,7 +209,7 @@ class need_finder {
     }
 
     /// A race has two sides, and a stall on either may show it. The window remains unknown if the
-    /// program has too many places to try, or if a stall in many functions does harm.
+    /// program has too many places to try.
     void try_other_functions(std::size_t index, needed_fault& fault, runner& trials) const {
         constexpr std::size_t trials_max = 256;
         constexpr std::uint64_t work_max = 2'000'000;
@@ -213,7 +220,7 @@ class need_finder {
         for (const place_visits& each : survey.tally.places) {
             for (const std::uint64_t visit : std::set{each.first, each.last})
                 sites.push_back({to_text(thread_site{each.node, each.thread, each.place, visit}),
-                                 only_letters(function_of_place(each.place)),
+                                 one_word(function_of_place(each.place)),
                                  {}});
         }
         if (sites.size() > trials_max || sites.size() * survey.work > work_max) return;
@@ -221,10 +228,12 @@ class need_finder {
         for (const timed_site& each : sites) {
             if (!functions.contains(each.place) && fails_at(index, each, trials))
                 functions.insert(each.place);
-            if (functions.size() > functions_max) return;
         }
+        for (const timed_site& each : sites) {
+            if (!functions.contains(each.place)) fault.spared.insert(each.place);
+        }
+        fault.window = functions.size() > functions_max ? fault_window::wide : fault_window::narrow;
         fault.places = std::move(functions);
-        fault.window = fault_window::narrow;
     }
 
     /// Its label may be a pattern or the name of a request, and then only its time finds it.
@@ -288,8 +297,34 @@ bool overlap(const std::set<std::string>& one, const std::set<std::string>& othe
     return std::ranges::find_first_of(one, other) != one.end();
 }
 
-bool serves_as(const needed_fault& fault, const std::set<std::string>& stalled,
-               const needed_fault& earlier) {
+std::set<std::string> without(std::set<std::string> names, const std::set<std::string>& others) {
+    std::erase_if(names, [&](const std::string& it) { return others.contains(it); });
+    return names;
+}
+
+/// Null unless it needs one stall, whose window has been measured.
+const needed_fault* measured_stall_of(const failure_needs& needs) {
+    const bool is_one = !needs.stalled.empty() && needs.faults.size() == 1;
+    return is_one && !needs.faults.begin()->places.empty() ? &*needs.faults.begin() : nullptr;
+}
+
+/// The window of a stall has the functions of all races with its symptom, so a new race widens it.
+/// An edit may also rename, inline or extract a function, which only replaces one with another.
+bool is_same_race(const failure_needs& failure, const failure_needs& earlier) {
+    if (failure.stalled.empty() || earlier.stalled.empty()) return true;
+    const needed_fault* const now = measured_stall_of(failure);
+    const needed_fault* const old = measured_stall_of(earlier);
+    if (old == nullptr) return overlap(failure.stalled, earlier.stalled);
+    // A second stall can let the other side of the same race go first.
+    if (old->window == fault_window::wide || failure.stalled.size() > 1) return true;
+    if (now == nullptr) return overlap(failure.stalled, old->places);
+    const std::set<std::string> added = without(now->places, old->places);
+    const std::set<std::string> lost = without(old->places, now->places);
+    return added.size() <= lost.size() &&
+           !(overlap(added, old->spared) && overlap(lost, now->spared));
+}
+
+bool serves_as(const needed_fault& fault, const needed_fault& earlier, bool compares_windows) {
     if (!fault.target.empty() && !earlier.target.empty() && fault.target != earlier.target)
         return false;
     if (fault.kind != earlier.kind) {
@@ -297,13 +332,9 @@ bool serves_as(const needed_fault& fault, const std::set<std::string>& stalled,
         const result<fault_kind> milder = parse_fault_kind(earlier.kind);
         if (!kind || !milder || !includes_kind(*kind, *milder)) return false;
     }
-    if (earlier.window == fault_window::unknown || earlier.window == fault_window::wide)
+    if (!compares_windows || earlier.window == fault_window::unknown ||
+        earlier.window == fault_window::wide)
         return true;
-    // The window of a stall has the functions of all races with its symptom. If it has none of the
-    // earlier ones, these have been renamed.
-    if (earlier.kind == name_of_need(fault_kind::stall) && !stalled.empty())
-        return overlap(stalled, earlier.places) ||
-               (fault.window == fault_window::narrow && !overlap(fault.places, earlier.places));
     if (earlier.window == fault_window::narrow && fault.window == fault_window::wide) return false;
     return overlap(fault.places, earlier.places);
 }
@@ -320,7 +351,13 @@ std::optional<std::set<needed_fault>> parse_needed_faults(const std::string& tex
         if (window == window_names.end()) return std::nullopt;
         fault.window = static_cast<fault_window>(window - window_names.begin());
         if (fault.target == any_target) fault.target.clear();
-        while (words >> word) fault.places.insert(word);
+        while (words >> word) {
+            if (word.front() == spared_mark) {
+                fault.spared.insert(word.substr(1));
+            } else {
+                fault.places.insert(word);
+            }
+        }
         faults.insert(std::move(fault));
     }
     return faults.empty() ? std::nullopt : std::optional(faults);
@@ -329,7 +366,7 @@ std::optional<std::set<needed_fault>> parse_needed_faults(const std::string& tex
 }  // namespace
 
 failure_needs failure_needs::without_windows() const {
-    failure_needs kinds{symptom, {}, stalled};
+    failure_needs kinds{symptom};
     for (const needed_fault& each : faults) kinds.faults.insert({each.kind, each.target});
     return kinds;
 }
@@ -339,10 +376,10 @@ bool failure_needs::has_narrow_window() const {
 }
 
 bool is_same_bug(const failure_needs& failure, const failure_needs& earlier) {
-    return same_failure(failure.symptom, earlier.symptom) &&
+    return same_failure(failure.symptom, earlier.symptom) && is_same_race(failure, earlier) &&
            std::ranges::all_of(earlier.faults, [&](const needed_fault& need) {
                return std::ranges::any_of(failure.faults, [&](const needed_fault& it) {
-                   return serves_as(it, failure.stalled, need);
+                   return serves_as(it, need, measured_stall_of(earlier) == nullptr);
                });
            });
 }
@@ -374,6 +411,7 @@ std::string faults_text(const failure_needs& needs) {
             it.kind, it.target.empty() ? std::string(any_target) : it.target,
             std::string(window_names.at(static_cast<std::size_t>(it.window)))};
         words.insert(words.end(), it.places.begin(), it.places.end());
+        for (const std::string& each : it.spared) words.push_back(spared_mark + each);
         return joined(words, " ");
     };
     return joined_names(needs.faults, line_of, "\n");

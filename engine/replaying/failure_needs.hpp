@@ -26,6 +26,7 @@ struct needed_fault {
     std::string target;  ///< replicas have one name; empty: any node
     fault_window window = fault_window::unknown;
     std::set<std::string> places{};  ///< classes of site, such as `sync/log`; or functions
+    std::set<std::string> spared{};  ///< the functions in which a stall does no harm
 
     auto operator<=>(const needed_fault&) const = default;
 };

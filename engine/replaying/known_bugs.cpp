@@ -108,11 +108,14 @@ void known_bugs::replay(entry& stored) const {
     const application& app = present.app.value();
     stored.is_identified = finding.violation.identity || !problem.identity ||
                            shows_entry(app, finding, outcome.report);
-    stored.needs = failure_needs{problem, needs_of(finding).faults};
+    stored.needs = needs_of(finding);
+    stored.needs->symptom = problem;
     const bool may_have_moved = outcome.trace_changed && stored.needs->has_narrow_window();
     if (finding.inputs.contains(needs_input) && !may_have_moved) return;
     process_runner trials(app, {}, isolation_);
     failure_needs measured = measured_needs(app, outcome.replayed, outcome.report, trials);
+    if (!measured.stalled.empty() && may_have_moved && !is_same_bug(measured, *stored.needs))
+        return;
     // An edit may rename the files of a window. One that removes its bounds has added a bug.
     if (!outcome.trace_changed || measured.has_narrow_window()) stored.needs = std::move(measured);
 }
