@@ -99,6 +99,7 @@ struct campaign {
     std::uint64_t units = 0;
     std::optional<earlier_searches> continued{};
     std::shared_ptr<const base_build> base{};  ///< its failures are only counted
+    std::string base_stamp{};  ///< changes with its files, and differs between computers
 };
 
 /// Lets the campaign start from the file, and adds that to its digest. Returns false if the file is

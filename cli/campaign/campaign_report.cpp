@@ -149,6 +149,18 @@ std::string format_shards(const campaign_results& all) {
            (listed.size() < missing.size() ? " and more" : "") + "\n";
 }
 
+/// Such a unit may have run only two of its trials.
+std::string early_ends_text(const campaign_report& report) {
+    const auto may_have_ended = [](const campaign_unit& it) {
+        return it.failing != 0 && it.command.starts_with("explore") &&
+               it.command.find("--keep-going") == std::string::npos;
+    };
+    if (report.baseline.empty() || std::ranges::none_of(report.all.units, may_have_ended))
+        return "";
+    return fields("not tried", {"the trials after a known failure, unless the campaign had "
+                                "--continue; add --keep-going to its lines"});
+}
+
 /// Returns the first file that contains `id`.
 const std::string& file_with(const campaign_report& report, const std::string& id) {
     for (const named_results& file : report.files) {
@@ -272,10 +284,11 @@ std::string news_in_words(const session& invocation, const campaign_report& repo
     if (found.empty()) {
         const verdict end = report.end().verdict;
         const std::string but = end == verdict::violated
-                                    ? ", but a trial is " + std::string(holds_on_base_text)
+                                    ? "; a trial is " + std::string(holds_on_base_text)
                                     : ", but the campaign is inconclusive";
-        return format_excuses(with_documents(invocation, report.excuses())) + "nothing " +
-               qualifier + "found" + (end == verdict::holds ? "" : but) + "\n";
+        return format_excuses(with_documents(invocation, report.excuses())) +
+               early_ends_text(report) + "nothing " + qualifier + "found" +
+               (end == verdict::holds ? "" : but) + "\n";
     }
     std::string text = format_excuses(excuse_reports(report.excuses())) + "found " +
                        grouped(found.size()) + " " + qualifier +

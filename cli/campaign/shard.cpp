@@ -304,7 +304,7 @@ unit_outcome run_unit(const unit_context& context, const regression_search& sear
     result.unit.failing = trial.reproduces() ? 1 : 0;
     record_verdict(facts_of(trial), report.violation, result.unit);
     if (trial.is_stale()) result.unit.note = "stale: " + joined(trial.outcome.edits);
-    if (input.finding) {
+    if (input.finding && !(context.work.base && trial.fails_differently)) {
         result.found.push_back({*input.finding});
     }
     // A baseline that knows the stored failure must not excuse another one.
@@ -329,6 +329,7 @@ unit_outcome run_unit(const unit_context& unit, const suite_search& suite) {
     search_facts facts;
     result.unit.command = "test " + shell_line({test.name});
     bool has_had_faults = false;
+    bool holds_on_base = false;
     const auto add = [&](const test_findings& findings) {
         has_had_faults = has_had_faults || !findings.kinds.empty() || !findings.failures.empty();
         result.unit.trials += findings.trials;
@@ -338,6 +339,7 @@ unit_outcome run_unit(const unit_context& unit, const suite_search& suite) {
         result.unit.excuses.add(findings.excuses);
         for (const test_failure& each : findings.failures) {
             facts.add(facts_of(each));
+            holds_on_base = holds_on_base || each.holds_on_base;
             if (each.status <= test_status::flaky) {
                 ++result.unit.failing;
                 result.found.push_back(undated(search.counterexample_for(each, seed)));
@@ -377,7 +379,7 @@ unit_outcome run_unit(const unit_context& unit, const suite_search& suite) {
     const std::string note = result.unit.note;
     record_verdict(facts, std::nullopt, result.unit);
     result.unit.note = note;
-    if (facts.failures > result.unit.failing) result.unit.end = unit_end::holds_on_base;
+    if (holds_on_base) result.unit.end = unit_end::holds_on_base;
     if (result.unit.end == unit_end::complete &&
         (first.is_skipped || (suite.options.plan.kinds && !has_had_faults)))
         result.unit.end = unit_end::idle;

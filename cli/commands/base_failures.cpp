@@ -13,11 +13,14 @@
 #include <engine/replaying/stored_inputs.hpp>
 #include <entrances/suites/test_place.hpp>
 #include <entrances/suites/test_suite.hpp>
+#include <partita/faults/fault_row.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/schedules/excuses.hpp>
 #include <partita/text/own_program.hpp>
 #include <partita/text/program_failure.hpp>
 #include <partita/text/secrets.hpp>
+#include <partita/trials/violation_kinds.hpp>
+#include <partita/workers/isolation.hpp>
 #include "checkout_paths.hpp"
 #include "other_programs.hpp"
 
@@ -88,6 +91,15 @@ bool is_hidden(const present_failure& entry) {
            !is_of_named_test(entry.input.schedule);
 }
 
+std::set<std::string> files_of_faults(const schedule& input) {
+    std::set<std::string> files;
+    for (const deviation& each : input.deviations) {
+        if (is_site_of(site_place::disk, each.site.parts()))
+            files.emplace(each.site.parts().object());
+    }
+    return files;
+}
+
 void add_excuse(replayed& replay, const schedule& failing) {
     replay.excuses.add(excused_trials{excuse::baseline, {"base"}, 1, failing});
 }
@@ -107,7 +119,7 @@ class base_checkout final : public base_build {
         if (report.verdict != verdict::violated)
             return has_trace ? likeness::trace : likeness::none;
         const violation here = comparable(report.violation.value());
-        const violation there = comparable(old->violation.value());
+        const violation there = comparable(old->violation.value(), here);
         if (!same_failure(here, there)) return likeness::none;
         if (here != there) return likeness::symptom;
         if (has_trace) return likeness::trace;
@@ -118,19 +130,19 @@ class base_checkout final : public base_build {
                                         const schedule& input) const override {
         using clock = std::chrono::steady_clock;
         constexpr int time_factor = 10;
-        constexpr std::chrono::seconds time_min(2);
         // A runner may exit with 0 if it has no test of that name.
         if (is_of_named_test(input) && !options_.tests.contains(test_of(input).value().second))
             return false;
         const clock::time_point start = clock::now();
         if (!holds(input)) return false;
         isolation_options bounded = options_.isolation;
-        bounded.deadline = clock::now() + time_min + time_factor * (clock::now() - start);
+        bounded.deadline = std::min(bounded.deadline, clock::now() + 2 * bounded.watchdog +
+                                                          time_factor * (clock::now() - start));
         try {
             return run_warm(app, input, bounded).verdict != verdict::holds;
         } catch (const interrupted&) {
             if (interruptions::came() != 0) throw;
-            return true;
+            return bounded.deadline != options_.isolation.deadline;
         }
     }
 
@@ -217,8 +229,11 @@ class base_checkout final : public base_build {
         }
         const std::vector<replayed> replays = replay_there(inputs, neighbours_max);
         std::vector<bool> is_old(failures.size());
-        for (std::size_t index = 0; index < failures.size(); ++index)
+        for (std::size_t index = 0; index < failures.size(); ++index) {
             is_old[index] = fails_alike(inputs[index], failures[index].replay, replays[index]);
+            if (!is_old[index] && replays[index].outcome.report.verdict != verdict::holds)
+                warn_if_broken(inputs[index].schedule);
+        }
         return is_old;
     }
 
@@ -243,7 +258,8 @@ class base_checkout final : public base_build {
         arguments.push_back("--jobs=" + std::to_string(options_.isolation.jobs));
         if (neighbours_max) arguments.push_back("--neighbours=" + std::to_string(*neighbours_max));
         const working_directory in_base(directory());
-        return replay_in(invocation_, command, inputs, arguments, search_path_in_base(paths_));
+        return replay_in(invocation_, command, inputs,
+                         {arguments, search_path_in_base(paths_), options_.isolation.deadline});
     }
 
     /// Nothing unless the base can run the schedule as it is.
@@ -254,7 +270,9 @@ class base_checkout final : public base_build {
         const std::vector<std::string> command = command_for_base(invocation_, {plain}, paths_);
         const std::string text = as_input_of_base(invocation_, plain, paths_).text;
         const working_directory in_base(directory());
-        return run_in(command, text, options_.arguments, search_path_in_base(paths_));
+        return run_in(
+            command, text,
+            {options_.arguments, search_path_in_base(paths_), options_.isolation.deadline});
     } catch (const failure&) {
         return std::nullopt;
     }
@@ -264,11 +282,32 @@ class base_checkout final : public base_build {
         return old && old->has_met_all && old->verdict == verdict::holds;
     }
 
+    void warn_if_broken(const schedule& input) const {
+        if (is_of_named_test(input)) return;
+        const std::optional<other_trial> calm = run({input.application, {}, {}});
+        if (!calm || calm->verdict == verdict::violated ||
+            (calm->violation && kind_of(*calm->violation) == violation_kind::setup))
+            warn(
+                "warning: the base fails even without a fault, so each failure is new; is it "
+                "built?");
+    }
+
     /// What the base prints has marks for secrets, and paths of its own.
     [[nodiscard]] violation comparable(violation problem) const {
         problem.explanation = masked(problem.explanation);
         if (problem.identity) problem.identity->text = masked(problem.identity->text);
         return without_directories(std::move(problem), paths_);
+    }
+
+    /// The same for the base's side. The identity of a failure in no known format has routine
+    /// lines, which a change may reword, and which its reason leaves out.
+    [[nodiscard]] violation comparable(const violation& old, const violation& here) const {
+        violation there = comparable(old);
+        if (here.failure && here.failure->errors.empty() &&
+            kind_of(here) == violation_kind::server_failed &&
+            stable_words(here.explanation) == stable_words(there.explanation))
+            there.identity = here.identity;
+        return there;
     }
 
     /// A test that the base lacks fails there in each trial, perhaps with the same words.
@@ -295,17 +334,41 @@ class base_checkout final : public base_build {
         });
     }
 
+    /// With all its faults.
+    [[nodiscard]] bool fails_here(const replayed& present, schedule input) const {
+        input.application = present.outcome.replayed.application;
+        const outcome trial = run_warm(present.app.value(), input, options_.isolation);
+        return trial.verdict == verdict::violated &&
+               std::count(trial.met.begin(), trial.met.end(), false) == 0 &&
+               same_failure(trial.violation.value(), present.outcome.report.violation.value());
+    }
+
+    /// A crash test tries all states of the base, and so finds any damage with that symptom. If it
+    /// is at another file that the change still damages, it is no close neighbour.
+    [[nodiscard]] bool is_at_other_file(const replayed& present, const replayed& old) const {
+        const std::set<std::string> here = files_of_faults(present.outcome.replayed);
+        const std::set<std::string> there = files_of_faults(old.outcome.replayed);
+        return !here.empty() && !there.empty() &&
+               std::ranges::find_first_of(here, there) == here.end() &&
+               fails_here(present, old.outcome.replayed);
+    }
+
     [[nodiscard]] bool fails_alike(const stored_schedule& input, const replayed& present,
                                    const replayed& old) const {
         if (!old.reproduces()) return false;
         const application& app = present.app.value();
         const schedule& failing = present.outcome.replayed;
         const violation here = comparable(present.outcome.report.violation.value());
-        const violation there = comparable(old.outcome.report.violation.value());
+        const violation there = comparable(old.outcome.report.violation.value(), here);
         const failure_needs needs = needs_of(app, {failing, here});
         // A crash test tries all states there, also with harsher faults.
         const failure_needs old_needs =
             needs_of(app, {old.outcome.replayed, there}).without_windows();
+        // A stored schedule may have faults that only the base needs.
+        if (const schedule calm{failing.application, failing.steps, {}};
+            !failing.deviations.empty() && fault_count(calm) == 0 && fails_here(present, calm) &&
+            holds(calm))
+            return false;
         if (is_of_named_test(failing)) {
             // A flaky test fails in other ways with other schedules, and is still the same test.
             const bool has_same_words =
@@ -315,6 +378,10 @@ class base_checkout final : public base_build {
             return fault_count(failing) != 0 && holds({failing.application, failing.steps, {}});
         }
         if (is_other_race(present, old)) return false;
+        // With a workload, the words differ from schedule to schedule.
+        if (failing.steps.empty() && here.explanation != there.explanation &&
+            is_at_other_file(present, old))
+            return false;
         if (is_same_bug(needs, old_needs)) return true;
         if (!input.finding || old.outcome.fit != replay_fit::exact ||
             present.outcome.fit != replay_fit::exact)

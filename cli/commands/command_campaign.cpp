@@ -94,10 +94,27 @@ fs::path progress_path(const fs::path& results) { return results.string() + ".pr
 
 std::unique_ptr<resume_file> open_progress(const campaign& work, const fs::path& results) {
     const fs::path path = progress_path(results);
-    auto file =
-        resume_file::open(path, work.digest + program_identity(), resume_file::foreign::replace);
+    auto file = resume_file::open(path, work.digest + program_identity() + work.base_stamp,
+                                  resume_file::foreign::replace);
     if (!file) throw failure(path.string() + ": " + file.error().message);
     return std::move(*file);
+}
+
+/// Of the names and times of its files, apart from hidden ones such as `.git`.
+std::string stamp_of(const fs::path& directory) {
+    std::uint64_t sum = 0;
+    std::error_code ignored;
+    fs::recursive_directory_iterator entry(fs::canonical(directory),
+                                           fs::directory_options::skip_permission_denied);
+    for (; entry != end(entry); entry.increment(ignored)) {
+        if (entry->path().filename().string().starts_with('.')) {
+            entry.disable_recursion_pending();
+        } else if (entry->is_regular_file(ignored)) {
+            const auto time = entry->last_write_time(ignored).time_since_epoch().count();
+            sum += mix_bits(name_hash(entry->path().string() + std::to_string(time)));
+        }
+    }
+    return to_hex(sum);
 }
 
 /// Applies `--base`, which adds a line for the committed counterexamples unless there is one.
@@ -115,19 +132,23 @@ campaign campaign_of(const session& invocation, const campaign_arguments& args) 
 
     base_options base = base_options_for(*args.base, args.workers);
     base.isolation.jobs = 1;
+    const std::vector<std::string> replay_words{"regress", committed_usual};
     bool has_replays = false;
     for (const campaign_line& each : work.lines) {
-        has_replays = has_replays || std::holds_alternative<regression_search>(each.search);
+        has_replays = has_replays || each.words == replay_words;
         if (const auto* const suite = std::get_if<suite_search>(&each.search))
             base.tests.merge(build_tests_in(invocation, *args.base / directory, suite->options));
     }
     work.base = open_base(invocation, std::move(base));
     work.digest = content_digest(work.digest + "base");
+    work.base_stamp = stamp_of(*args.base);
+    if (directory != "." && has_committed_counterexamples())
+        complain(
+            "warning: ./regressions is not replayed, because it is not next to the campaign file");
 
     const working_directory within(work.directory);
     if (has_replays || !has_committed_counterexamples()) return work;
-    const campaign replays =
-        parse_campaign(invocation, shell_line({"regress", committed_usual}), "--base", ".");
+    const campaign replays = parse_campaign(invocation, shell_line(replay_words), "--base", ".");
     work.lines.push_back(replays.lines.front());
     work.units += replays.units;
     work.digest = content_digest(work.digest + replays.digest);

@@ -23,6 +23,7 @@
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
+#include <partita/trials/host_names.hpp>
 #include <partita/trials/violation_kinds.hpp>
 #include <partita/workers/interruptions.hpp>
 #include "base_failures.hpp"
@@ -119,6 +120,13 @@ std::vector<regression_report> reports_of(const session& invocation,
 std::string replay_line(session invocation, const regression& regression,
                         const std::string& corpus_file) {
     if (!regression.program.empty()) invocation.program = as_operand(regression.program);
+    // A replay of the file would end at the old failure.
+    if (const replayed& trial = regression.replay;
+        regression.in_base == false && trial.excuses.trials_of(excuse::baseline) != 0)
+        return "replay: " +
+               run_document(invocation,
+                            with_host_names(trial.app.value().host_names, trial.outcome.replayed),
+                            trial.property);
     return replay_line(invocation, regression.input.name, corpus_file);
 }
 
@@ -443,13 +451,19 @@ std::optional<int> check_change(const session& invocation, search_options& searc
     check_base(args.base.value());
     base_options base = base_options_of(args);
     if (suite != nullptr) base.tests = build_tests_in(invocation, base.directory, *suite);
-    search.base = open_base(invocation, base);
 
     std::vector<regression> all = committed_counterexamples(search);
-    if (all.empty()) return std::nullopt;
     const interruptions signal_guard;
-    if (replay_all(invocation, all, args).empty()) mark_old_failures(invocation, base, all);
+    if (!all.empty() && replay_all(invocation, all, args).empty())
+        mark_old_failures(invocation, base, all);
     if (interruptions::came() != 0) throw interrupted{};
+    base_options bounded = base;
+    if (search.no_shrink && search.budget) {
+        constexpr std::chrono::seconds grace(3);  // see search_loop::deadline_of_checks()
+        bounded.isolation.deadline = std::chrono::steady_clock::now() + *search.budget + grace;
+    }
+    search.base = open_base(invocation, bounded);
+    if (all.empty()) return std::nullopt;
     if (!search.json) print_text(invocation, all, search.corpus);
     const conclusion end = conclusion_of(all);
     if (end.verdict == verdict::inconclusive) {

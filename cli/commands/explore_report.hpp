@@ -37,7 +37,6 @@ struct explore_arguments : search_options {
     std::optional<std::uint64_t> trials;
     std::optional<std::string> continued_file;
     std::optional<std::string> log_file;
-    bool no_shrink = false;
     bool all_occur = false;
 };
 

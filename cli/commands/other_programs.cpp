@@ -1,5 +1,9 @@
 #include "other_programs.hpp"
 
+#include <poll.h>
+#include <unistd.h>
+#include <array>
+#include <csignal>
 #include <cstdio>
 #include <memory>
 
@@ -61,32 +65,47 @@ replayed answer_in(const json_reader& entry) {
     return result;
 }
 
-std::string output_of(std::vector<std::string> words, const std::vector<std::string>& options,
-                      const std::optional<std::string>& search_path, const std::string& errors) {
-    if (interruptions::came() != 0) throw interrupted{};
+/// Throws interrupted after a signal, or at the deadline.
+std::string output_of(std::vector<std::string> words, const other_options& options,
+                      const std::string& errors) {
+    constexpr int slice_ms = 100;
+    const auto is_late = [&] { return std::chrono::steady_clock::now() > options.deadline; };
+    if (interruptions::came() != 0 || is_late()) throw interrupted{};
     words.front() = as_operand(words.front());
-    words.insert(words.end(), options.begin(), options.end());
-    const std::string command = (search_path ? "PATH=" + shell_line({*search_path}) + " " : "") +
-                                shell_line(words) + " </dev/null 2>" + shell_line({errors});
+    words.insert(words.end(), options.arguments.begin(), options.arguments.end());
+    // popen() does not return the id of the process, so that is the first line.
+    const std::string command =
+        "echo $$; " +
+        (options.search_path ? "export PATH=" + shell_line({*options.search_path}) + "; " : "") +
+        "exec " + shell_line(words) + " </dev/null 2>" + shell_line({errors});
     const std::unique_ptr<FILE, int (*)(FILE*)> output(::popen(command.c_str(), "r"), &::pclose);
     std::string text;
-    char block[4'096];
-    while (output != nullptr && !std::feof(output.get()) && !std::ferror(output.get()))
-        text.append(block, std::fread(block, 1, sizeof block, output.get()));
+    std::array<char, 4'096> block{};
+    while (output != nullptr) {
+        pollfd ready{::fileno(output.get()), POLLIN, 0};
+        if (::poll(&ready, 1, slice_ms) > 0) {
+            const ssize_t size = ::read(ready.fd, block.data(), block.size());
+            if (size <= 0) break;
+            text.append(block.data(), static_cast<std::size_t>(size));
+        }
+        if (!text.empty() && (is_late() || interruptions::came() != 0)) {
+            ::kill(std::stoi(text), SIGTERM);
+            throw interrupted{};
+        }
+    }
     if (interruptions::came() != 0) throw interrupted{};
-    return text;
+    return text.substr(text.find('\n') + 1);
 }
 
 }  // namespace
 
 std::optional<other_trial> run_in(std::vector<std::string> command, const std::string& text,
-                                  const std::vector<std::string>& options,
-                                  const std::optional<std::string>& search_path) {
+                                  const other_options& options) {
     const temporary_directory scratch;
     const std::string file = scratch.path() / "trial.schedule";
     write_file(file, text);
     command.insert(command.end(), {"run", "--json", file});
-    const std::string output = output_of(std::move(command), options, search_path, "/dev/null");
+    const std::string output = output_of(std::move(command), options, "/dev/null");
     const auto answer = read_json(output, file, {}, [](const json_reader& it) {
         other_trial trial{.verdict = verdict_in(it["verdict"]),
                           .violation = violation_in(it["violation"]),
@@ -100,8 +119,7 @@ std::optional<other_trial> run_in(std::vector<std::string> command, const std::s
 
 std::vector<replayed> replay_in(const session& invocation, const std::vector<std::string>& command,
                                 const std::vector<stored_schedule>& inputs,
-                                const std::vector<std::string>& options,
-                                const std::optional<std::string>& search_path) {
+                                const other_options& options) {
     const std::string& program = command.back();
     const temporary_directory scratch;
     std::vector<std::string> files;
@@ -117,7 +135,7 @@ std::vector<replayed> replay_in(const session& invocation, const std::vector<std
     const std::string errors = scratch.path() / "errors";
     std::vector<std::string> words = command;
     words.insert(words.end(), {"regress", "--json", "--from", scratch.path().string()});
-    const std::string output = output_of(std::move(words), options, search_path, errors);
+    const std::string output = output_of(std::move(words), options, errors);
     auto answers = read_json(output, program, {}, [](const json_reader& all) {
         std::vector<replayed> replays;
         for (const json_reader& each : all.items()) replays.push_back(answer_in(each));

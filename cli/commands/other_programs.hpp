@@ -9,15 +9,20 @@
 
 namespace partita::cli {
 
+struct other_options {
+    std::vector<std::string> arguments{};
+    std::optional<std::string> search_path{};  ///< in place of PATH
+    /// Then the program is ended, and the caller gets `interrupted`.
+    std::chrono::steady_clock::time_point deadline = std::chrono::steady_clock::time_point::max();
+};
+
 /// Replays the schedules through the command line of another build, which must also use
-/// run_program. `command` has the words that start it, and `options` are further words for its
-/// `regress`. `search_path` replaces its PATH. Returns the results in order. Throws failure if that
-/// is not possible, and interrupted after a signal.
+/// run_program. `command` has the words that start it. Returns the results in order. Throws failure
+/// if that is not possible, and interrupted after a signal.
 [[nodiscard]] std::vector<replayed> replay_in(const session&,
                                               const std::vector<std::string>& command,
                                               const std::vector<stored_schedule>&,
-                                              const std::vector<std::string>& options = {},
-                                              const std::optional<std::string>& search_path = {});
+                                              const other_options& options = {});
 
 struct other_trial {
     partita::verdict verdict = partita::verdict::inconclusive;
@@ -29,7 +34,6 @@ struct other_trial {
 /// The same for `run`, which repairs nothing. Returns nothing if the program refuses the schedule.
 [[nodiscard]] std::optional<other_trial> run_in(std::vector<std::string> command,
                                                 const std::string& text,
-                                                const std::vector<std::string>& options,
-                                                const std::optional<std::string>& search_path);
+                                                const other_options& options);
 
 }  // namespace partita::cli

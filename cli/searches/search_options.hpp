@@ -17,6 +17,7 @@ struct search_options {
     bool keeps_going = false;
     bool skips_known = false;
     bool no_save = false;
+    bool no_shrink = false;
     bool prints = false;  ///< only the description
     worker_options workers;
     std::string corpus;

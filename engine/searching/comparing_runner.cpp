@@ -31,20 +31,22 @@ runner::sink comparing_runner::filtered(std::span<const trial_request> requests,
             has_shifted_ = base_.likeness_of(candidate, report) != likeness::trace;
         }
         if (!has_symptom(report)) return callback(index, report);
-        // The other steps mostly remove commands, which seldom leads to another bug.
+        // A step that keeps all faults less often leads to another bug.
         const std::size_t faults = fault_count(candidate);
         steps_ += faults >= faults_ ? 1 : 0;
-        if (faults >= faults_ && steps_ % steps_per_question != 0) return callback(index, report);
+        if (is_long_ && faults >= faults_ && steps_ % steps_per_question != 0)
+            return callback(index, report);
         const likeness match = base_.likeness_of(candidate, report);
         if (match != likeness::none) in_base_.add(symptom_);
         if (match == likeness::trace) return callback(index, without_failure(report));
         faults_ = std::min(faults_, faults);
-        has_failed_there_ = has_failed_there_ || (match != likeness::none && faults <= faults_max);
+        const likeness enough = has_shifted_ ? likeness::symptom : likeness::words;
+        if (is_long_ && match >= enough && faults <= faults_max) has_failed_there_ = true;
         callback(index, report);
     };
 }
 
-/// Whether it seldom fails with other random numbers.
+/// Whether it holds with most other seeds.
 bool comparing_runner::needs_luck(schedule input) {
     constexpr int first_seed = 100;
     constexpr int seeds = 6;
@@ -53,7 +55,7 @@ bool comparing_runner::needs_luck(schedule input) {
         input.application.parameters["seed"] = std::to_string(seed);
         failures += has_symptom(trials_.run_one({&input, {}, wanted::verdict})) ? 1 : 0;
     }
-    return failures <= 1;
+    return failures < seeds / 2;
 }
 
 // A change that shifts even the trial without faults acts like another seed. So a failure that

@@ -6,6 +6,7 @@
 #include <partita/faults/kind.hpp>
 #include <partita/schedules/excuses.hpp>
 #include <partita/text/list.hpp>
+#include <partita/trials/stalls.hpp>
 
 namespace partita::engine {
 
@@ -15,10 +16,10 @@ namespace {
 constexpr std::uint64_t base_start_work = 20'000;
 constexpr std::uint64_t first_work = 2'000'000;  // lets a short search examine all failures
 
-/// About what a shrink of this failure will take.
-std::uint64_t shrink_work_of(const trial_report& report) {
-    constexpr std::uint64_t whole_trials = 100;
-    return whole_trials * report.work;
+/// Whether a shrink of this failure will take half a minute or more.
+bool has_long_shrink(const trial_report& report) {
+    constexpr std::uint64_t work_min = 100'000;
+    return report.work >= work_min;
 }
 
 std::string key_of(const failure_needs& needs) {
@@ -55,6 +56,12 @@ std::vector<earlier_bugs::bug> earlier_bugs::bugs_with(const violation& problem)
 
 bool earlier_bugs::may_have(const violation& problem) {
     return request_.base != nullptr || !bugs_with(problem).empty();
+}
+
+bool earlier_bugs::knows(const failure_needs& needs) {
+    return std::ranges::any_of(bugs_with(needs.symptom), [&](const bug& it) {
+        return it.origin != origin::base && is_same_bug(needs, it.needs);
+    });
 }
 
 std::optional<earlier_bugs::bug> earlier_bugs::resembled_by(const failure_needs& drawn) {
@@ -113,23 +120,30 @@ bool earlier_bugs::count_drawn(const schedule& failing, const trial_report& repo
     }
     if (request_.base == nullptr) return false;
     const real_clock::time_point start = real_clock::now();
-    const likeness match = request_.base->likeness_of(failing, report);
+    likeness match = likeness::none;
+    try {
+        match = request_.base->likeness_of(failing, report);
+    } catch (const interrupted&) {
+        return false;  // or else the search would end as if this trial had not failed
+    }
     if (++base_trials_ <= free_base_trials) extra_time_ += real_clock::now() - start;
     if (match != likeness::none) base_symptoms_.add(problem);
-    const bool can_shrink = shrink_work_of(report) <= first_work + work / own_bug_divisor;
-    if (match == likeness::none || (match == likeness::symptom && can_shrink)) return false;
+    if (match == likeness::none || (match == likeness::symptom && !has_long_shrink(report)))
+        return false;
     spent_work_ += base_start_work;
     const bug old{needs, origin::base};
     examined_.emplace(key_of(needs.without_windows()), old);
     return match == likeness::symptom ? count_unexamined(old, failing) : count(old, failing);
 }
 
-std::unique_ptr<comparing_runner> earlier_bugs::comparison_for(const trial_report& report,
+std::unique_ptr<comparing_runner> earlier_bugs::comparison_for(const schedule& failing,
+                                                               const trial_report& report,
                                                                runner& next) {
-    if (request_.base == nullptr || !request_.shrinks || shrink_work_of(report) <= first_work)
+    if (request_.base == nullptr || !request_.shrinks ||
+        stall_count(failing) == fault_count(failing) || request_.target.app.host_names.empty())
         return nullptr;
     return std::make_unique<comparing_runner>(next, *request_.base, report.violation.value(),
-                                              base_symptoms_);
+                                              base_symptoms_, has_long_shrink(report));
 }
 
 void earlier_bugs::count_in_base(const schedule& failing) {
@@ -159,11 +173,12 @@ bool earlier_bugs::count_shrunk(const failing_schedule& drawn, const shrink_outc
         search_origin source = origin_of(request_.target, request_.plan);
         source.inputs[needs_input] = faults_text(needs);
         // Neighbours only make up for what the change has moved, and far ones meet other bugs.
-        const bool stays_near = keeps_timing && needs.stalled.empty();
-        if (stays_near) source.plan.reset();
+        std::optional<std::size_t> neighbours_max;
+        if ((keeps_timing || !request_.shrinks) && needs.stalled.empty())
+            neighbours_max = keeps_timing && !needs.has_narrow_window() ? 1 : nearest;
         if (request_.base == nullptr || shrunk.report.verdict != verdict::violated ||
             !request_.base->has_failure(request_.target, shrunk.smallest, shrunk.report, source,
-                                        stays_near ? std::optional(nearest) : std::nullopt))
+                                        neighbours_max))
             return false;
         all.push_back({in_base_.emplace_back(needs), origin::base});
         base_symptoms_.add(needs.symptom);
@@ -183,9 +198,14 @@ bool earlier_bugs::count_listed(const schedule& failing, const trial_report& rep
     }
     const base_build* const base = request_.base;
     if (base == nullptr) return false;
+    constexpr int base_trials_max = 500;
+    if (base_trials_ < base_trials_max) {
+        ++base_trials_;
+        if (base->likeness_of(failing, report) >= likeness::words)
+            return count({needs, origin::base}, failing);
+    }
     const auto [entry, is_first] = examined_.try_emplace(key_of(needs));
-    if (is_first && (base->likeness_of(failing, report) >= likeness::words ||
-                     base->has_failure(request_.target, failing, report, {}, {})))
+    if (is_first && base->has_failure(request_.target, failing, report, {}, {}))
         entry->second = bug{needs, origin::base};
     const std::optional<bug>& old = entry->second;
     return old && (is_first ? count(*old, failing) : count_unexamined(*old, failing));

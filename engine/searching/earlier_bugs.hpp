@@ -28,6 +28,8 @@ class earlier_bugs {
 
     /// Whether a shrink may show that a failure with this symptom is not new.
     [[nodiscard]] bool may_have(const violation&);
+    /// Whether it is one of the search or the corpus.
+    [[nodiscard]] bool knows(const failure_needs&);
 
     /// For a drawn trial, which has faults that it does not need. Only a shrink tells its bug, but
     /// shrinks of a frequent bug would leave no time to search. So they get a share of `work`, that
@@ -44,8 +46,9 @@ class earlier_bugs {
     /// For a source that lists its trials, which are short. It groups its own failures.
     [[nodiscard]] bool count_listed(const schedule& failing, const trial_report&);
 
-    /// Null without a base, or if a search has time for many shrinks like this one.
-    [[nodiscard]] std::unique_ptr<comparing_runner> comparison_for(const trial_report&,
+    /// Null without a base. Also for races and actors, whose trials are far quicker than its start.
+    [[nodiscard]] std::unique_ptr<comparing_runner> comparison_for(const schedule& failing,
+                                                                   const trial_report&,
                                                                    runner& next);
     /// For a shrink whose failure was not new.
     void charge_shrink(std::uint64_t work, std::chrono::nanoseconds time);

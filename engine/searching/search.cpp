@@ -47,6 +47,12 @@ bool search_request::fails_at_first_start() const {
 search_facts facts_of(const search_result& result) {
     search_facts facts = result.facts;
     facts.is_nondeterministic = result.leak.has_value();
+    if (result.unmeasured && !facts.doubt) {
+        facts.doubt =
+            bound_violation("failure not examined",
+                            "a trial has failed, but the time ended before it was examined: " +
+                                result.unmeasured->second.violation.value().explanation);
+    }
     if (result.holds_on_base) ++facts.failures;
     for (const bug_group& each : result.bugs) {
         const trial_report& report = each.shrunk.report;
@@ -166,34 +172,37 @@ bool search_loop::is_new(const failed_trial& found, bug_group& bug, comparing_ru
     const failing_schedule drawn{found.first, found.second.violation.value()};
     const shrink_outcome& shrunk = bug.shrunk;
     // A failure that does not repeat has no violation.
-    bug.needs =
-        needs_of(app(), {shrunk.smallest, shrunk.report.violation.value_or(drawn.violation)})
-            .without_windows();
+    const failure_needs written =
+        needs_of(app(), {shrunk.smallest, shrunk.report.violation.value_or(drawn.violation)});
+    bug.needs = written.without_windows();
+    bug.needs.stalled = written.stalled;
     try {
         if (interruptions::came() != 0) throw interrupted{};
         if (comparing != nullptr && comparing->is_old(shrunk.smallest)) {
             earlier_.count_in_base(shrunk.smallest);
             return false;
         }
-        // A suite has no store, and tells its races apart by their tests.
+        // A suite has no store, and tells its races apart by their tests. A known race stays known
+        // if another one has widened its window, because the search can meet that one itself.
         if (shrinks_ && shrunk.report.verdict == verdict::violated &&
-            (request.store != nullptr || bug.needs.stalled.empty()))
+            (written.stalled.empty() || (request.store != nullptr && !earlier_.knows(bug.needs))))
             bug.needs = measured_needs(app(), shrunk.smallest, shrunk.report, trials_);
         return !earlier_.count_shrunk(drawn, shrunk, bug.needs,
                                       comparing != nullptr && comparing->keeps_timing());
     } catch (const interrupted&) {
-        result.facts.is_interrupted = true;
+        note_interruption();
     }
-    if (earlier_.count_by_resemblance(drawn.schedule, drawn.violation)) return false;
-    if (request.base != nullptr) result.unmeasured = found;
-    return request.base == nullptr;
+    if (request.base == nullptr)
+        return !earlier_.count_by_resemblance(drawn.schedule, drawn.violation);
+    result.unmeasured = found;
+    return false;
 }
 
 /// Returns whether the search continues.
 bool search_loop::add_bug(const failed_trial& found, shrink_outcome failure) {
     const real_clock::time_point start = real_clock::now();
     const std::uint64_t earlier_work = trials_.work();
-    const auto comparing = earlier_.comparison_for(found.second, trials_);
+    const auto comparing = earlier_.comparison_for(found.first, found.second, trials_);
     bug_group bug = reduced(found.first, std::move(failure),
                             comparing ? static_cast<runner&>(*comparing) : trials_);
     const shrink_outcome& smallest = bug.shrunk;

@@ -54,12 +54,8 @@ std::optional<test_failure> obstacle_in(const subject& target, const exploration
         leak.is_nondeterministic = true;
         return leak;
     }
-    if (result.unmeasured) {
-        const auto& [input, report] = *result.unmeasured;
-        return unsupported(input,
-                           "a trial has failed, but the time ended before it was examined: " +
-                               report.violation.value().explanation);
-    }
+    if (result.unmeasured)
+        return unsupported(result.unmeasured->first, facts_of(result).doubt.value().explanation);
     if (result.holds_on_base) {
         const auto& [input, report] = result.first_inconclusive.value();
         test_failure found = failure_with(test_status::unsupported, input, report);

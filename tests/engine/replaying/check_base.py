@@ -46,7 +46,8 @@ class BaseCase(ClusterCase):
     def compare(self, code: int, neighbours: str = FEW) -> dict[str, bool]:
         """Whether the base has each failure, by the first word of its assertion."""
         entries = json.loads(
-            self.partita("regress", "--base=../base", neighbours, "--json", code=code))
+            self.partita("regress", "--base=../base", neighbours, "--json",
+                         code=code).splitlines()[0])
         return {it["violation"]["explanation"].split("`")[1].split()[0]: it["in_base"]
                 for it in entries if it["verdict"] == "violated"}
 
@@ -273,6 +274,21 @@ class Searches(BaseCase):
             self.text("crash-test", "--setup=seq 100 > data", "--check=grep -qx 100 data",
                       "--set=disk=posix", "--base=../base", "--", "sh", "save", code=code)
 
+    def test_a_crash_test_tells_the_damage_of_two_files_apart(self) -> None:
+        write("../base/save", "seq 9 > part1")
+        write("save", "seq 9 > part1; sync; seq 9 > part2")
+        check = "for it in part1 part2; do grep -q 9 $it || { echo $it is cut; exit 1; }; done"
+        self.assertIn("part2 is cut", self.text(
+            "crash-test", "--setup=seq 9 | tee part1 > part2", f"--check={check}",
+            "--base=../base", "--", "sh", "save", code=1))
+
+    def test_a_race_that_now_fails_without_a_stall_is_new(self) -> None:
+        for directory in ".", "../base":
+            build(directory, RACE)
+        self.search()
+        build(".", "{0} = {0} + 2;")
+        self.assertEqual(self.compare(1), {"visitors": False})
+
     def test_a_suite_fails_only_for_a_test_that_the_change_has_broken_or_added(self) -> None:
         search = ("test", "--once", "--list=ls tests", "--run=sh -c 'sh tests/$0 2>&-' {}",
                   "--base=../base")
@@ -362,17 +378,21 @@ class Gate(BaseCase):
             self.partita("campaign", "gate", f"{code}.db", "--baseline=old.db", code=code)
 
     def test_a_race_has_two_sides_and_another_race_has_others(self) -> None:
-        def build_with(income: str) -> None:
-            sides = "".join(f"void {it}(void) {{{{ {RACE} }}}}" for it in ("one", "two"))
-            build(".", f"{sides} if (other++) one(); else two();",
+        def build_with(visitors: str, income: str, name: str = "one") -> None:
+            sides = "".join(f"void {it}(void) {{{{ {visitors} }}}}" for it in (name, "two"))
+            build(".", f"{sides} if (other++) {name}(); else two();",
                   "void pay(void) {{ " + income + " }} pay();", checks=("visitors + income - 2",))
 
-        build_with(ATOMIC)
+        write("a.campaign", "explore --seed 2 --trials 60 -- ./shop")
+        build_with(RACE, ATOMIC)
         self.search()
-        search = "explore", "--trials=40", "--skip-known", "--seed=2", "--", "./shop"
-        self.text(*search)
-        build_with(RACE)
-        self.assertIn("at pay", self.text(*search, code=1))
+        for code, *parts in (0, RACE, ATOMIC, "renamed"), (1, RACE, RACE), (1, ATOMIC, RACE):
+            build_with(*parts)
+            self.text("campaign", "run", "a.campaign", code=1)
+            self.text("campaign", "gate", "a.db", "--baseline=partita.db", code=code)
+            text = self.text("explore", "--trials=40", "--skip-known", "--no-save", "--seed=2",
+                             "--", "./shop", code=code)
+            self.assertIn("at pay" if code else "no new failure", text)
 
     def test_a_campaign_asks_the_base_and_replays_the_committed_files(self) -> None:
         for directory in ".", "../base":

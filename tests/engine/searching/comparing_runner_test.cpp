@@ -41,7 +41,7 @@ class comparison : public testing::Test {
     }};
     scripted_base base;
     symptom_set in_base;
-    comparing_runner trials{change, base, symptom, in_base};
+    comparing_runner trials{change, base, symptom, in_base, true};
 };
 
 TEST_F(comparison, a_shrink_cannot_slip_into_a_trial_in_which_the_change_has_no_part) {
@@ -52,8 +52,8 @@ TEST_F(comparison, a_shrink_cannot_slip_into_a_trial_in_which_the_change_has_no_
     EXPECT_FALSE(trials.is_old(killed));
 }
 
-TEST_F(comparison, a_shrink_ends_when_few_faults_have_the_symptom_on_the_base) {
-    base.of_failure = likeness::symptom;
+TEST_F(comparison, a_shrink_ends_when_few_faults_fail_equally_on_the_base) {
+    base.of_failure = likeness::words;
     EXPECT_EQ(verdict_of(killed), verdict::violated);
     EXPECT_THROW((void)verdict_of(calm), interrupted);
     EXPECT_TRUE(trials.is_old(killed));
