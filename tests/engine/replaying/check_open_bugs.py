@@ -83,7 +83,8 @@ class Windows(StoreCase):
     def test_the_open_bug_of_the_base_excuses_only_itself(self):
         shutil.copytree(".", "../base")
         self.build(batch=2)
-        self.text(*SEARCH, "--base=../base")
+        self.assertIn("in the base too",
+                      self.text("explore", "a.cluster", "--trials=8", "--base=../base"))
         self.build(forgets=1)
         self.text(*SEARCH, "--base=../base", code=1)
 
