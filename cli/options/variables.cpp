@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <set>
 #include <string_view>
 
 #include <cli/report/failure.hpp>
+#include <engine/replaying/stored_secrets.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/text/secrets.hpp>
 
@@ -26,10 +26,7 @@ std::string assignment_for(const std::string& argument) {
                                                              : std::getenv(name.c_str());
     if (value == nullptr) throw failure("--env " + name + ": the variable is not set");
     if (is_secret) {
-        static std::set<std::string> unmasked_names;  // each test of a suite asks again
-        if (!remember_secret(name, value) && *value != '\0' && unmasked_names.insert(name).second)
-            warn("warning: the value of " + name +
-                 " is too short or too ordinary to be masked, so results may show it");
+        warn_of_unmasked({{name, value}});
         return name + "=" + mark_of(name);
     }
     // A schedule has the command in one line.

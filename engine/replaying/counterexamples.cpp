@@ -50,7 +50,10 @@ counterexample counterexample_of(const application& app, schedule input, const t
     counterexample finding =
         make_counterexample(std::move(input), report.verdict, problem, report.trace_hash,
                             {std::move(strategy), std::move(seed), build_in_words(), now_in_utc()});
-    if (app.file) finding.inputs[app.file_parameter] = app.file->text;
+    if (app.file) {
+        finding.inputs[app.file_parameter] = app.file->text;
+        warn_of_unmasked(app.file->secrets);
+    }
     if (detail::system_of(app).budgets.records_inputs && !may_kill_worker(report))
         add_program_inputs(app, finding);
     store_origin(origin, finding);

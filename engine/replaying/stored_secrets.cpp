@@ -1,5 +1,6 @@
 #include <engine/replaying/stored_secrets.hpp>
 
+#include <set>
 #include <sstream>
 
 #include <engine/replaying/stored_inputs.hpp>
@@ -44,6 +45,18 @@ void change_texts(violation& problem, const auto& change) {
 }
 
 }  // namespace
+
+void warn_of_unmasked(const secret_values& values) {
+    static std::set<std::string> earlier;  // each test of a suite asks again
+    std::vector<std::string> names;
+    for (const auto& [name, value] : values) {
+        if (!remember_secret(name, value) && !value.empty() && earlier.insert(name).second)
+            names.push_back(name);
+    }
+    if (names.empty()) return;
+    warn("warning: results may show the value of " + joined(names) +
+         ", which is too short or too ordinary to be masked");
+}
 
 counterexample without_secrets(const application& app, const counterexample& finding) {
     const std::string description = to_json(finding.schedule) + (app.file ? app.file->text : "");

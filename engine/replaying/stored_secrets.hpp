@@ -8,6 +8,9 @@
 /// A counterexample has marks in place of secrets, and digests of their values.
 namespace partita::engine {
 
+/// Remembers them, and names those that cannot be masked, each once in a process.
+void warn_of_unmasked(const secret_values&);
+
 /// Masks all its texts, and adds the digests. It has another id if its schedule or identity change.
 [[nodiscard]] counterexample without_secrets(const application&, const counterexample&);
 

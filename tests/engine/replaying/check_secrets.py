@@ -58,6 +58,15 @@ class SecretCase(ImageCase):
             self.assert_masked(each, each.read_bytes(), values)
 
 
+class Unmasked(SecretCase):
+    def test_a_value_that_is_too_short_is_named(self):
+        self.variables(PIN="k7")
+        write("a.cluster", "app processes", "env PIN={secret:PIN}", "client: false")
+        for search in [("a.cluster",), ("--env=secret:PIN", "--", "false")]:
+            text = self.output("explore", "--trials=1", *search, code=1)
+            self.assertEqual(text.count("results may show the value of PIN,"), 1, text)
+
+
 class Compose(SecretCase):
     def setUp(self):
         super().setUp()
