@@ -16,6 +16,8 @@
 #include <partita/faults/fault_row.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/schedules/excuses.hpp>
+#include <partita/text/hash.hpp>
+#include <partita/text/number.hpp>
 #include <partita/text/own_program.hpp>
 #include <partita/text/program_failure.hpp>
 #include <partita/text/secrets.hpp>
@@ -91,6 +93,10 @@ bool is_hidden(const present_failure& entry) {
            !is_of_named_test(entry.input.schedule);
 }
 
+bool is_undecided(const replayed& replay) {
+    return !replay.is_stale() && replay.outcome.report.verdict == verdict::inconclusive;
+}
+
 std::set<std::string> files_of_faults(const schedule& input) {
     std::set<std::string> files;
     for (const deviation& each : input.deviations) {
@@ -135,14 +141,14 @@ class base_checkout final : public base_build {
             return false;
         const clock::time_point start = clock::now();
         if (!holds(input)) return false;
+        const clock::time_point late = clock::now() + time_factor * (clock::now() - start);
         isolation_options bounded = options_.isolation;
-        bounded.deadline = std::min(bounded.deadline, clock::now() + 2 * bounded.watchdog +
-                                                          time_factor * (clock::now() - start));
+        bounded.deadline = std::min(bounded.deadline, late + 2 * bounded.watchdog);
         try {
             return run_warm(app, input, bounded).verdict != verdict::holds;
         } catch (const interrupted&) {
             if (interruptions::came() != 0) throw;
-            return bounded.deadline != options_.isolation.deadline;
+            return clock::now() >= late;  // the deadline of the search may have come earlier
         }
     }
 
@@ -160,7 +166,6 @@ class base_checkout final : public base_build {
 
     [[nodiscard]] bool has_failure_of(const stored_schedule& input,
                                       replayed& replay) const override {
-        if (!replay.reproduces()) return false;
         std::vector<present_failure> one{{input, replay}};
         compare(one);
         replay = std::move(one.front().replay);
@@ -178,7 +183,10 @@ class base_checkout final : public base_build {
         }
         for (present_failure& each : failures) {
             if (is_hidden(each)) each.in_base.reset();  // so it counts
-            if (each.in_base == true) add_excuse(each.replay, each.replay.outcome.replayed);
+            replayed& replay = each.replay;
+            if (each.in_base == true) add_excuse(replay, replay.outcome.replayed);
+            replay.holds_on_base = is_undecided(replay) &&
+                                   holds_only_there(replay.app.value(), replay.outcome.replayed);
         }
     }
 
@@ -410,6 +418,22 @@ void check_base(const fs::path& directory) {
         throw failure("--base " + directory.string() + ": expected the directory of a checkout");
     if (fs::equivalent(directory, ".", ignored))
         throw failure("--base " + directory.string() + ": expected another checkout than this one");
+}
+
+std::string stamp_of(const fs::path& directory) {
+    std::uint64_t sum = 0;
+    std::error_code ignored;
+    fs::recursive_directory_iterator entry(fs::canonical(directory),
+                                           fs::directory_options::skip_permission_denied);
+    for (; entry != end(entry); entry.increment(ignored)) {
+        if (entry->path().filename().string().starts_with('.')) {
+            entry.disable_recursion_pending();
+        } else if (entry->is_regular_file(ignored)) {
+            const auto time = entry->last_write_time(ignored).time_since_epoch().count();
+            sum += mix_bits(name_hash(entry->path().string() + std::to_string(time)));
+        }
+    }
+    return to_hex(sum);
 }
 
 base_options base_options_for(const fs::path& directory, const worker_options& workers) {

@@ -43,6 +43,10 @@ inline constexpr const char* committed_usual = "regressions";
 /// Throws failure unless the directory exists and is not the working directory.
 void check_base(const std::filesystem::path& directory);
 
+/// A digest of the names and times of its files, apart from hidden ones such as `.git`. Work that
+/// has been compared with a base resumes only if this is unchanged.
+[[nodiscard]] std::string stamp_of(const std::filesystem::path& directory);
+
 /// Builds the suite in the base, and returns the names of its tests. If that fails, it warns, and
 /// returns none.
 [[nodiscard]] std::set<std::string> build_tests_in(const session&,

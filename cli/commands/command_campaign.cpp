@@ -100,23 +100,6 @@ std::unique_ptr<resume_file> open_progress(const campaign& work, const fs::path&
     return std::move(*file);
 }
 
-/// Of the names and times of its files, apart from hidden ones such as `.git`.
-std::string stamp_of(const fs::path& directory) {
-    std::uint64_t sum = 0;
-    std::error_code ignored;
-    fs::recursive_directory_iterator entry(fs::canonical(directory),
-                                           fs::directory_options::skip_permission_denied);
-    for (; entry != end(entry); entry.increment(ignored)) {
-        if (entry->path().filename().string().starts_with('.')) {
-            entry.disable_recursion_pending();
-        } else if (entry->is_regular_file(ignored)) {
-            const auto time = entry->last_write_time(ignored).time_since_epoch().count();
-            sum += mix_bits(name_hash(entry->path().string() + std::to_string(time)));
-        }
-    }
-    return to_hex(sum);
-}
-
 /// Applies `--base`, which adds a line for the committed counterexamples unless there is one.
 campaign campaign_of(const session& invocation, const campaign_arguments& args) {
     if (args.base && args.continued_file)

@@ -1,5 +1,6 @@
 #include <random>
 
+#include <cli/commands/base_failures.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/suites/suite_pages.hpp>
@@ -25,7 +26,7 @@ std::string identity_of(const suite_arguments& args) {
                                             options.delay_max.value_or(""), args.corpus}) +
            as_json(std::vector<std::uint64_t>{args.seed.has_value(), args.seed.value_or(0),
                                               args.runs_once, args.no_save, args.skips_known}) +
-           args.base_directory.value_or("");
+           (args.base_directory ? stamp_of(*args.base_directory) : "");
 }
 
 suite_results run_tests(const suite_context& context, const suite_arguments& args,

@@ -23,6 +23,7 @@ struct replayed {
     std::vector<std::string> notices{};  ///< see stored_schedule
     excuse_counts excuses{};
     std::uint64_t whole_trials = 0;  ///< of catalog::run_whole_test, if that has run
+    bool holds_on_base = false;      ///< so a change has made it inconclusive
 
     /// Whether it is not stale and has any violation.
     [[nodiscard]] bool reproduces() const {
