@@ -303,6 +303,7 @@ unit_outcome run_unit(const unit_context& context, const regression_search& sear
     if (is_old) return result;
     result.unit.failing = trial.reproduces() ? 1 : 0;
     record_verdict(facts_of(trial), report.violation, result.unit);
+    if (trial.holds_on_base) result.unit.end = unit_end::holds_on_base;
     if (trial.is_stale()) result.unit.note = "stale: " + joined(trial.outcome.edits);
     if (input.finding && !(context.work.base && trial.fails_differently)) {
         result.found.push_back({*input.finding});

@@ -101,13 +101,14 @@ struct regression_report : replay_fields {
     counterexample_status status = status_of(entry.replay);
     bool fails_differently = entry.replay.fails_differently;
     std::optional<bool> in_base = entry.in_base;
+    std::optional<bool> holds_on_base = only_if(entry.replay.holds_on_base, true);
     std::optional<std::string> failing_schedule = only_if(
         entry.replay.reproduces() && entry.program.empty(), to_text(entry.replay.outcome.replayed));
 };
 PARTITA_PARTIAL_MESSAGE(regression_report, program, id, name, application, replay, edits,
                         trace_changed, neighbours, undecided, overlapping, verdict, violation,
                         status, fails_differently, nearby_violation, nearby_failing, excuses,
-                        in_base, failing_schedule)
+                        in_base, holds_on_base, failing_schedule)
 
 std::vector<regression_report> reports_of(const session& invocation,
                                           const std::vector<regression>& all) {
@@ -295,11 +296,14 @@ void print_text(const session& invocation, const std::vector<regression>& all,
     const auto others = std::ranges::count_if(
         all, [](const regression& it) { return it.replay.fails_differently && !it.is_old(); });
     const auto old = std::ranges::count_if(all, &regression::is_old);
-    const auto same = std::ranges::count(all, exit_code::violated, entry_code) - others;
+    const auto undecided =
+        std::ranges::count_if(all, &replayed::holds_on_base, &regression::replay);
+    const auto same = std::ranges::count(all, exit_code::violated, entry_code) - others - undecided;
     const auto stale = std::ranges::count_if(all, &replayed::is_stale, &regression::replay);
     std::string failing = std::to_string(same) + (same == 1 ? " reproduces, " : " reproduce, ");
     if (others != 0)
         failing += std::to_string(others) + (others == 1 ? " fails" : " fail") + " differently, ";
+    if (undecided != 0) failing += std::to_string(undecided) + " inconclusive only here, ";
     if (old != 0) failing += std::to_string(old) + " as in the base, ";
     print(counted(all.size(), all.empty() || all[0].program.empty() ? "counterexample" : "replay") +
           ": " + failing +

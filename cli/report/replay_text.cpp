@@ -3,6 +3,7 @@
 #include <sstream>
 
 #include <cli/report/failure.hpp>
+#include <engine/replaying/base_build.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
@@ -73,6 +74,7 @@ std::string replay_summary(const replayed& replayed) {
     const std::string fit = fit_in_words(replayed.outcome);
     if (replayed.reproduces())
         return fit + (replayed.fails_differently ? ", fails differently" : ", reproduces");
+    if (replayed.holds_on_base) return fit + ", " + std::string(holds_on_base_text);
     if (replayed.outcome.report.verdict != verdict::holds) return fit + ", inconclusive";
     return fit + (replayed.outcome.nearby_violation ? ", fixed, but a similar schedule fails"
                                                     : ", fixed");

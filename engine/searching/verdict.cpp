@@ -27,7 +27,8 @@ conclusion conclude(const search_facts& facts) {
 }
 
 search_facts facts_of(const replayed& replay) {
-    if (replay.reproduces() || replay.fails_differently) return {.failures = 1};
+    if (replay.reproduces() || replay.fails_differently || replay.holds_on_base)
+        return {.failures = 1};
     if (replay.is_stale()) return {.lack = bound_violation("stale", joined(replay.outcome.edits))};
     return {.inconclusive = replay.outcome.report.verdict == verdict::holds ? 0U : 1U};
 }

@@ -164,7 +164,8 @@ class crash_search {
         excuse_real_time(app_, base_, first);
         loop_.result.excuses.add_trial(first.excuses, base_);
         result_.undisturbed = static_cast<const trial_report&>(first);
-        if (first.verdict == verdict::inconclusive)
+        // A check that fails without a crash leaves the search without a verdict too.
+        if (first.verdict != verdict::holds)
             loop_.result.first_inconclusive.emplace(base_, result_.undisturbed);
         if (first.verdict != verdict::holds) return nullptr;
         if (real_clock::now() - start > bounded.deadline - real_clock::now()) {

@@ -267,6 +267,25 @@ class Searches(BaseCase):
         self.assertIn("NEW", self.change(1))
         self.assertIn('"committed"', self.change(1, "--json"))
 
+    def test_a_committed_counterexample_that_only_the_change_makes_hang_blocks_it(self) -> None:
+        write("regressions/a.schedule", "partita schedule 1", "app program command=./shop")
+        build("../base")
+        build(".", first="for (volatile int n = 0;;) n++;")
+        options = "--watchdog=200ms", "--base=../base"
+        write("a.campaign", "explore --trials=1 -- true")
+        for command in [("regress", "--from=regressions", *options),
+                        ("explore", "--trials=1", *options, "--", "true"),
+                        ("campaign", "run", "a.campaign", *options)]:
+            with self.subTest(command[0]):
+                self.assertIn("holds on the base", self.text(*command, code=1))
+
+    def test_a_campaign_blocks_a_change_whose_check_fails_without_a_crash(self) -> None:
+        write("a.campaign", "crash-test --check 'grep -q new file' -- sh save")
+        write("../base/save", "echo new > file")
+        write("save", "echo other > file")
+        self.assertIn("holds on the base",
+                      self.text("campaign", "run", "a.campaign", "--base=../base", code=1))
+
     def test_a_crash_test_fails_only_if_a_milder_fault_does_harm(self) -> None:
         write("../base/save", "seq 100 > next; mv next data")
         for line, code in ("seq 100 > draft; mv draft data", 0), ("seq 100 > data", 1):
