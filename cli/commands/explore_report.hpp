@@ -142,8 +142,6 @@ struct explore_report {
     std::uint64_t failing = failures_in(result);
     std::optional<std::uint64_t> known_failures =
         only_if(args.skips_known, result.excuses.trials_of(excuse::known_failure));
-    std::optional<std::uint64_t> unexamined_failures =
-        only_if(args.skips_known || args.base, result.unexamined_failures);
     std::optional<bool> holds_on_base = only_if(result.holds_on_base, true);
     std::optional<std::string> found_by = only_if(!result.bugs.empty(), result.outcome.found_by);
     bool out_of_time = result.is_out_of_time;
@@ -182,7 +180,7 @@ PARTITA_PARTIAL_MESSAGE(explore_report, application, seed, trials, executions, d
                         nondeterminism, not_controlled, extension, bugs, known_failures, found_by,
                         out_of_time, shrink_seconds, assertions, reason, sensitive_to_time,
                         delay_max_us, first_start_failures, unshared_setup, coverage, notes,
-                        excuses, client_work_percent, unexamined_failures, holds_on_base)
+                        excuses, client_work_percent, holds_on_base)
 
 /// What is printed as soon as a trial has failed: why, and its first faults.
 [[nodiscard]] std::string format_unshrunk(const application&, const schedule&, const trial_report&);

@@ -133,11 +133,7 @@ std::vector<excuse_report> search_report::excuses() const {
 }
 
 std::string search_report::excuses_text() const {
-    std::string text = cli::excuses_text(invocation, result.excuses, end.verdict, options, &target);
-    if (result.unexamined_failures != 0 && end.verdict != verdict::violated)
-        text += fields("", {"judged only by resemblance to an old bug: " +
-                            counted(result.unexamined_failures, "failure")});
-    return text;
+    return cli::excuses_text(invocation, result.excuses, end.verdict, options, &target);
 }
 
 std::vector<junit_case> search_report::test_cases() const {

@@ -46,16 +46,18 @@ runner::sink comparing_runner::filtered(std::span<const trial_request> requests,
     };
 }
 
-/// Whether it holds with most other seeds.
+/// Whether it holds with most other seeds. A seed with which it misses a fault shows nothing.
 bool comparing_runner::needs_luck(schedule input) {
     constexpr int first_seed = 100;
     constexpr int seeds = 6;
-    int failures = 0;
+    int passes = 0;
     for (int seed = first_seed; seed < first_seed + seeds; ++seed) {
         input.application.parameters["seed"] = std::to_string(seed);
-        failures += has_symptom(trials_.run_one({&input, {}, wanted::verdict})) ? 1 : 0;
+        const trial_report report = trials_.run_one({&input, {}, wanted::verdict});
+        const bool has_all_faults = std::count(report.met.begin(), report.met.end(), false) == 0;
+        passes += has_all_faults && !has_symptom(report) ? 1 : 0;
     }
-    return failures < seeds / 2;
+    return passes > seeds / 2;
 }
 
 // A change that shifts even the trial without faults acts like another seed. So a failure that

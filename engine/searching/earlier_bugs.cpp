@@ -16,10 +16,11 @@ namespace {
 constexpr std::uint64_t base_start_work = 20'000;
 constexpr std::uint64_t first_work = 2'000'000;  // lets a short search examine all failures
 
-/// Whether a shrink of this failure will take half a minute or more.
-bool has_long_shrink(const trial_report& report) {
+/// Whether a shrink of this failure will take half a minute or more, and a resemblance may end it.
+bool may_cut_shrink(const schedule& failing, const trial_report& report) {
     constexpr std::uint64_t work_min = 100'000;
-    return report.work >= work_min;
+    return report.work >= work_min &&
+           !refused_excuses::in(failing.application).contains(excuse::resemblance);
 }
 
 std::string key_of(const failure_needs& needs) {
@@ -89,8 +90,9 @@ bool earlier_bugs::count(const bug& earlier, const schedule& failing) {
 }
 
 bool earlier_bugs::count_unexamined(const bug& earlier, const schedule& failing) {
-    if (earlier.origin != origin::search) ++result_.unexamined_failures;
-    return count(earlier, failing);
+    const bool is_own = earlier.origin == origin::search;  // so the verdict is violated in any case
+    return (is_own || result_.excuses.grant(excuse::resemblance, failing)) &&
+           count(earlier, failing);
 }
 
 bool earlier_bugs::count_by_resemblance(const schedule& failing, const violation& problem) {
@@ -115,8 +117,9 @@ bool earlier_bugs::count_drawn(const schedule& failing, const trial_report& repo
         std::uint64_t share = first_work + work - std::min(work, spent_work_);
         if (earlier->origin == origin::search) share /= own_bug_divisor;
         if (is_of_base || !is_same_bug(needs, earlier->needs)) share *= other_window_factor;
-        if (spent_work_ > share || (!is_of_base && !request_.shrinks))
-            return count_unexamined(*earlier, failing);
+        if ((spent_work_ > share || (!is_of_base && !request_.shrinks)) &&
+            count_unexamined(*earlier, failing))
+            return true;
     }
     if (request_.base == nullptr) return false;
     const real_clock::time_point start = real_clock::now();
@@ -128,7 +131,7 @@ bool earlier_bugs::count_drawn(const schedule& failing, const trial_report& repo
     }
     if (++base_trials_ <= free_base_trials) extra_time_ += real_clock::now() - start;
     if (match != likeness::none) base_symptoms_.add(problem);
-    if (match == likeness::none || (match == likeness::symptom && !has_long_shrink(report)))
+    if (match == likeness::none || (match == likeness::symptom && !may_cut_shrink(failing, report)))
         return false;
     spent_work_ += base_start_work;
     const bug old{needs, origin::base};
@@ -139,15 +142,16 @@ bool earlier_bugs::count_drawn(const schedule& failing, const trial_report& repo
 std::unique_ptr<comparing_runner> earlier_bugs::comparison_for(const schedule& failing,
                                                                const trial_report& report,
                                                                runner& next) {
-    if (request_.base == nullptr || !request_.shrinks ||
-        stall_count(failing) == fault_count(failing) || request_.target.app.host_names.empty())
+    const bool is_race = stall_count(failing) != 0 && stall_count(failing) == fault_count(failing);
+    if (request_.base == nullptr || !request_.shrinks || is_race ||
+        request_.target.app.host_names.empty())
         return nullptr;
     return std::make_unique<comparing_runner>(next, *request_.base, report.violation.value(),
-                                              base_symptoms_, has_long_shrink(report));
+                                              base_symptoms_, may_cut_shrink(failing, report));
 }
 
-void earlier_bugs::count_in_base(const schedule& failing) {
-    (void)count_unexamined({{}, origin::base}, failing);
+bool earlier_bugs::count_in_base(const schedule& failing) {
+    return count_unexamined({{}, origin::base}, failing);
 }
 
 void earlier_bugs::charge_shrink(std::uint64_t work, std::chrono::nanoseconds time) {
@@ -208,7 +212,10 @@ bool earlier_bugs::count_listed(const schedule& failing, const trial_report& rep
     if (is_first && base->has_failure(request_.target, failing, report, {}, {}))
         entry->second = bug{needs, origin::base};
     const std::optional<bug>& old = entry->second;
-    return old && (is_first ? count(*old, failing) : count_unexamined(*old, failing));
+    if (!old) return false;
+    if (!is_first && count_unexamined(*old, failing)) return true;
+    return (is_first || base->has_failure(request_.target, failing, report, {}, {})) &&
+           count(*old, failing);
 }
 
 }  // namespace partita::engine

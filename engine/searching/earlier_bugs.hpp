@@ -42,7 +42,7 @@ class earlier_bugs {
     [[nodiscard]] bool count_shrunk(const failing_schedule& drawn, const shrink_outcome&,
                                     const failure_needs&, bool keeps_timing);
     /// For one that a comparing_runner has found old.
-    void count_in_base(const schedule& failing);
+    [[nodiscard]] bool count_in_base(const schedule& failing);
     /// For a source that lists its trials, which are short. It groups its own failures.
     [[nodiscard]] bool count_listed(const schedule& failing, const trial_report&);
 

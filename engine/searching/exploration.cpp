@@ -16,6 +16,7 @@ void add_outcome(search_result& result, const explore_outcome& outcome) {
     result.trials = outcome.trials;
     result.digest = outcome.digest;
     result.first_inconclusive = outcome.first_inconclusive;
+    result.other_inconclusive = outcome.other_inconclusive;
     result.first_start_failures = outcome.first_start_failures;
     result.shortfalls = outcome.shortfalls;
     result.excuses.add(outcome.excuses);
@@ -112,7 +113,7 @@ class random_trials final : public trial_source {
                          "it may be in a livelock"
                        : "the budget ended during this trial");
         ++outcome.trials;
-        if (++outcome.inconclusive == 1) outcome.first_inconclusive.emplace(cut->schedule, report);
+        outcome.add_inconclusive(cut->schedule, report);
     }
 
     /// The budget can end between a survey that fails and the ordinary trial that decides about it.

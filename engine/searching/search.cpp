@@ -178,10 +178,9 @@ bool search_loop::is_new(const failed_trial& found, bug_group& bug, comparing_ru
     bug.needs.stalled = written.stalled;
     try {
         if (interruptions::came() != 0) throw interrupted{};
-        if (comparing != nullptr && comparing->is_old(shrunk.smallest)) {
-            earlier_.count_in_base(shrunk.smallest);
+        if (comparing != nullptr && comparing->is_old(shrunk.smallest) &&
+            earlier_.count_in_base(shrunk.smallest))
             return false;
-        }
         // A suite has no store, and tells its races apart by their tests. A known race stays known
         // if another one has widened its window, because the search can meet that one itself.
         if (shrinks_ && shrunk.report.verdict == verdict::violated &&
@@ -264,6 +263,7 @@ void search_loop::try_inconclusive_on_base() {
     if (request.base == nullptr || facts_of(result).failures != 0) return;
     std::vector<failed_trial> trials;
     if (result.first_inconclusive) trials.push_back(*result.first_inconclusive);
+    std::ranges::copy(result.other_inconclusive, std::back_inserter(trials));
     for (const bug_group& each : result.bugs) {
         if (each.shrunk.report.verdict == verdict::inconclusive)
             trials.emplace_back(each.shrunk.smallest, each.shrunk.report);

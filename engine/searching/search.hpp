@@ -70,8 +70,7 @@ struct search_result {
     std::optional<failed_trial> unmeasured{};
     /// What makes a search without a failure less than the user expects.
     std::vector<std::string> shortfalls{};
-    /// Those that were taken for known or old only because they resemble such a failure.
-    std::uint64_t unexamined_failures = 0;
+    std::vector<failed_trial> other_inconclusive{};  ///< see explore_outcome
     bool holds_on_base = false;  ///< the first inconclusive trial does, so the change is to blame
     bool is_out_of_time = false;
     double seconds = 0;  ///< without the next

@@ -83,6 +83,8 @@ constexpr std::array all_excuses{
     excuse_row{excuse::known_failure, "known-failure",
                "a failure had the cause of a stored counterexample",
                "leave out --skip-known, or --continue in a campaign"},
+    excuse_row{excuse::resemblance, "resemblance",
+               "a failure was taken for an old one only because it resembled that", ""},
     excuse_row{excuse::drawn_wait, "drawn-wait",
                "a long wait or workload that the search had drawn reached a bound", ""},
     excuse_row{excuse::cut_trial, "cut-trial", "the budget ended before the verdict", ""},

@@ -202,8 +202,7 @@ class random_search {
         if (report && ends_alike(*report, surveyed)) {
             report->tally.places = surveyed.tally.places;
         } else if (report && !grant(excuse::survey, survey.schedule, surveyed)) {
-            if (++outcome_.inconclusive == 1)
-                outcome_.first_inconclusive.emplace(survey.schedule, surveyed);
+            outcome_.add_inconclusive(survey.schedule, surveyed);
         } else if (report && !replace_survey(survey, surveyed, *report)) {
             report.reset();
         }
@@ -245,8 +244,7 @@ class random_search {
     void name_unchecked_survey() {
         const auto& [survey, report] = *failed_survey_;
         count(report);
-        if (++outcome_.inconclusive == 1)
-            outcome_.first_inconclusive.emplace(survey.schedule, report);
+        outcome_.add_inconclusive(survey.schedule, report);
     }
 
     /// Names only the first.
@@ -358,8 +356,7 @@ class random_search {
             grant(excuse::no_success, input, report))
             return;
         const bool is_inconclusive = report.verdict == verdict::inconclusive;
-        if (is_inconclusive && ++outcome_.inconclusive == 1)
-            outcome_.first_inconclusive.emplace(input, report);
+        if (is_inconclusive) outcome_.add_inconclusive(input, report);
         // If the set-up or the clients of the undisturbed trial fail, so will all others.
         is_over_ = outcome_.trials == 1 && is_inconclusive &&
                    has_kind(report, violation_kind::setup, violation_kind::idle_workload,
@@ -521,6 +518,20 @@ void list_first_start_failure(explore_outcome& outcome, const schedule& input,
     const auto is_alike = [&](const auto& it) { return ends_alike(it.second, report); };
     if (listed.size() < listed_max && std::ranges::none_of(listed, is_alike))
         listed.emplace_back(std::move(failing), report);
+}
+
+void explore_outcome::add_inconclusive(const schedule& input, const trial_report& trial) {
+    const auto has_its_kind = [&](const std::pair<schedule, trial_report>& it) {
+        const std::optional<violation>& reason = it.second.violation;
+        return !reason || !trial.violation || reason->kind == trial.violation->kind;
+    };
+    ++inconclusive;
+    if (!first_inconclusive) {
+        first_inconclusive.emplace(input, trial);
+    } else if (!has_its_kind(*first_inconclusive) &&
+               std::ranges::none_of(other_inconclusive, has_its_kind)) {
+        other_inconclusive.emplace_back(input, trial);
+    }
 }
 
 explore_outcome explore(const application& application, const application_reference& reference,

@@ -88,4 +88,17 @@ TEST(failed_survey, a_search_without_any_survey_reports_that_it_has_no_places) {
     EXPECT_FALSE(record.outcome.found);
 }
 
+TEST(explore_outcome, keeps_the_first_inconclusive_trial_of_each_kind) {
+    explore_outcome outcome;
+    for (const char* const kind : {"step bound", "step bound", "gap", "gap"}) {
+        trial_report report;
+        report.violation = violation{"bounds", kind, std::to_string(outcome.inconclusive)};
+        outcome.add_inconclusive({}, report);
+    }
+    EXPECT_EQ(outcome.inconclusive, 4);
+    EXPECT_EQ(outcome.first_inconclusive.value().second.violation.value().explanation, "0");
+    ASSERT_EQ(outcome.other_inconclusive.size(), 1);
+    EXPECT_EQ(outcome.other_inconclusive.front().second.violation.value().explanation, "2");
+}
+
 }  // namespace partita::failed_survey_test

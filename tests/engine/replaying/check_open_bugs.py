@@ -39,6 +39,7 @@ int main(void) {
         fsync(journal);
         if (++added % BATCH == 0) {
             if (HASTY) ftruncate(journal, 0);
+            size -= DROPS;
             int draft = creat("draft", 0600);
             write(draft, all, size * sizeof it);
             fsync(draft);
@@ -54,10 +55,11 @@ SEARCH = "explore", "a.cluster", "--trials=30", "--jobs=1"
 
 
 class StoreCase(ClusterCase):
-    def build(self, hasty=1, forgets=0, batch=3):
+    def build(self, hasty=1, forgets=0, batch=3, drops=0):
         self.cluster("workload: set", "adapter db: ./store", "faults: kill")
         subprocess.run(["cc", "-w", "-O1", f"-DHASTY={hasty}", f"-DFORGETS={forgets}",
-                        f"-DBATCH={batch}", write("store.c", STORE), "-o", "store"], check=True)
+                        f"-DBATCH={batch}", f"-DDROPS={drops}", write("store.c", STORE),
+                        "-o", "store"], check=True)
 
     def setUp(self):
         super().setUp()
@@ -72,6 +74,12 @@ class Windows(StoreCase):
         self.text(*SEARCH, "--skip-known", "--seed=2")
         self.build(forgets=1)
         self.text(*SEARCH, "--skip-known", code=1)
+
+    def test_without_a_shrink_a_resemblance_hides_it(self):
+        self.build(forgets=1)
+        search = *SEARCH, "--skip-known", "--no-shrink"
+        self.assertIn("--set no-excuse=resemblance", self.text(*search))
+        self.text(*search, "--set=no-excuse=resemblance", code=1)
 
     def test_a_gate_accepts_another_seed_but_not_another_window(self):
         write("a.campaign", "explore a.cluster --seeds 2..4 --trials 30")
@@ -105,6 +113,13 @@ class Fixes(StoreCase):
         self.assertIn("searched again", self.text("regress", "--neighbours=40", code=1))
         self.build(hasty=0)
         self.text("regress", "--neighbours=40")
+
+    def test_nor_is_it_for_a_bug_that_needs_no_fault(self):
+        os.remove("partita.db")
+        self.build(hasty=0, drops=1)
+        self.assertIn("with 0 faults", self.text(*SEARCH, code=1))
+        self.build(hasty=0, drops=1, batch=5)
+        self.text("regress", "--neighbours=40", code=1)
 
     def test_the_fix_of_another_checkout_is_none(self):
         shutil.copytree(".", "../other")

@@ -80,4 +80,17 @@ TEST_F(comparison, a_failure_that_needs_luck_is_old_if_all_is_shifted_and_the_sy
     EXPECT_FALSE(trials.is_old(killed));
 }
 
+TEST_F(comparison, a_seed_with_which_a_fault_is_missed_shows_no_luck) {
+    base.of_others = likeness::none;
+    in_base.add(symptom);
+    test::scripted_runner missing([](const schedule&) {
+        trial_report report;
+        report.met = {false};
+        return report;
+    });
+    comparing_runner own(missing, base, symptom, in_base, true);
+    (void)own.run_one({&calm});
+    EXPECT_FALSE(own.is_old(test::schedule_of("app program\nomit n1 -> n2 packet #1")));
+}
+
 }  // namespace partita::engine::comparing_runner_test

@@ -21,7 +21,7 @@ inline trial_report failure_of(const std::string& property, const std::string& m
     return report;
 }
 
-/// Answers each request with a function of its schedule. Every site is met.
+/// Answers each request with a function of its schedule. A site is met unless that says no.
 class scripted_runner final : public runner {
    public:
     explicit scripted_runner(std::function<trial_report(const schedule&)> answer)
@@ -30,7 +30,7 @@ class scripted_runner final : public runner {
     void run(std::span<const trial_request> requests, const sink& done) override {
         for (std::size_t index = 0; index < requests.size(); ++index) {
             trial_report report = answer_(*requests[index].base);
-            report.met.assign(requests[index].base->deviations.size(), true);
+            report.met.resize(requests[index].base->deviations.size(), true);
             ++trials;
             done(index, report);
         }

@@ -58,6 +58,7 @@ enum class excuse : std::uint8_t {
     sensitive_to_time,
     other_order,
     known_failure,
+    resemblance,
     drawn_wait,
     cut_trial,
     test_alone,

@@ -165,7 +165,10 @@ struct explore_outcome {
     std::uint64_t examined = 0;                 ///< the trials that had an examination
     std::uint64_t setup_work = 0;               ///< totals of the members of trial_tally
     std::uint64_t client_work = 0;
+    /// The first of each kind of reason that `first_inconclusive` does not have.
+    std::vector<std::pair<schedule, trial_report>> other_inconclusive{};
 
+    void add_inconclusive(const schedule&, const trial_report&);
     void add_shortfall(const std::string& text) {
         left_out.push_back(text);
         shortfalls.push_back(text);
