@@ -4,10 +4,12 @@ import json
 import random
 import re
 import shutil
+import statistics
 import subprocess
 import tempfile
+import time
 from concurrent.futures import Executor
-from dataclasses import dataclass, replace
+from dataclasses import asdict, dataclass, replace
 from itertools import cycle, groupby, permutations
 from pathlib import Path
 
@@ -54,6 +56,13 @@ class Change:
     @property
     def name(self) -> str:
         return f"{self.open_bug.name} with {self.edit}"
+
+
+@dataclass(frozen=True)
+class Verdict:
+    code: int
+    seconds: float  # of real time
+    output: str
 
 
 def draw_changes(finds: list[tuple[Bug, Result]], count: int, seed: int) -> list[Change]:
@@ -150,15 +159,16 @@ class Judging:
         call(self.program, head, "campaign", "run", "night.campaign", *LIMITS)
         return call(self.program, head, "campaign", "gate", "night.db", "--baseline=partita.db")
 
-    def exit_code_of(self, judge: str, change: Change) -> int:
-        """The store also keeps the output."""
+    def verdict_of(self, judge: str, change: Change) -> Verdict:
         file = result_file(self.store, self.program, f"{judge}/{change.name}",
                            [change.open_bug.subject.digest, change.seed, self.seed])
         if not file.exists():
             with tempfile.TemporaryDirectory() as name:
+                start = time.monotonic()
                 result = self.run(judge, change, Path(name))
-            save_result(file, {"code": result.returncode, "output": result.stdout})
-        return int(json.loads(file.read_text(encoding="utf-8"))["code"])
+                verdict = Verdict(result.returncode, time.monotonic() - start, result.stdout)
+            save_result(file, asdict(verdict))
+        return Verdict(**json.loads(file.read_text(encoding="utf-8")))
 
 
 def find_alone(pool: Executor, contestant: Contestant, bugs: list[Bug], seed: int,
@@ -178,12 +188,14 @@ def measure_changes(pool: Executor, judging: Judging, changes: list[Change],
     if judges != ["base"]:
         open_bugs = {it.open_bug.name: it.open_bug for it in changes}
         list(pool.map(judging.corpus_of, open_bugs.values()))
-    futures = [(judge, it, pool.submit(judging.exit_code_of, judge, it)) for judge in judges
+    futures = [(judge, it, pool.submit(judging.verdict_of, judge, it)) for judge in judges
                for it in changes if judge != "regress" or it.sort == "innocent"]
-    codes: dict[tuple[str, str], list[int]] = {}
+    verdicts: dict[tuple[str, str], list[Verdict]] = {}
     for judge, change, future in futures:
-        print(f"{judge}: {change.name} ({change.sort}): exit {future.result()}", flush=True)
-        codes.setdefault((judge, change.sort), []).append(future.result())
-    for (judge, sort), own in codes.items():
-        print(f"{judge}, {sort}: {own.count(VIOLATED)} of {len(own)} fail, "
-              f"{own.count(INCONCLUSIVE)} inconclusive")
+        print(f"{judge}: {change.name} ({change.sort}): exit {future.result().code}", flush=True)
+        verdicts.setdefault((judge, change.sort), []).append(future.result())
+    for (judge, sort), own in verdicts.items():
+        codes, seconds = [it.code for it in own], [it.seconds for it in own]
+        print(f"{judge}, {sort}: {codes.count(VIOLATED)} of {len(own)} fail, "
+              f"{codes.count(INCONCLUSIVE)} inconclusive; {statistics.median(seconds):.0f} s "
+              f"at the median, {max(seconds):.0f} s at most")
