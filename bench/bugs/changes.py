@@ -8,20 +8,23 @@ import statistics
 import subprocess
 import tempfile
 import time
+import tomllib
 from concurrent.futures import Executor
 from dataclasses import asdict, dataclass, replace
 from itertools import cycle, groupby, permutations
 from pathlib import Path
 
 from building import BUILT, build, folder_of
-from contest import HOLDS, INCONCLUSIVE, VIOLATED, Contestant, Result, Search, result_of
+from contest import HOLDS, INCONCLUSIVE, VIOLATED
 from mutating import BadInput
 from searching import result_file, save_result
-from subjects import BUDGETS, Bug
+from subjects import BUDGETS, Bug, read_subjects
 
 SECONDS = BUDGETS["mutants"]
 BUILDS = BUILT / "changes"
 FILE = "test.cluster"
+FINDS = Path(__file__).with_name("finds.toml")
+FINDS_SEED = 1
 LIMITS = "--jobs=1", "--watchdog=1m"
 TRUE, FALSE = "(1 == 1)", "(1 == 0)"  # in the language of each subject
 JUDGES = ("base", "skip-known", "gate", "regress")
@@ -65,17 +68,23 @@ class Verdict:
     output: str
 
 
-def draw_changes(finds: list[tuple[Bug, Result]], count: int, seed: int) -> list[Change]:
+def read_finds() -> list[tuple[Bug, str]]:
+    """The mutants that the search finds alone, each with its symptom."""
+    symptoms = tomllib.loads(FINDS.read_text(encoding="utf-8"))
+    return [(bug, symptoms[subject.name][bug.own_name]) for subject in read_subjects()
+            for bug in subject.bugs if bug.own_name in symptoms.get(subject.name, {})]
+
+
+def draw_changes(finds: list[tuple[Bug, str]], count: int, seed: int) -> list[Change]:
     """As many guilty as innocent ones, unless there are too few pairs."""
     dice = random.Random(seed)
     changes = []
     for sort, is_equal in ("equal symptoms", True), ("other symptoms", False):
         pairs = [(old, new) for (old, one), (new, other) in permutations(finds, 2)
-                 if old.subject == new.subject
-                 and (one.text.split(": ")[:2] == other.text.split(": ")[:2]) == is_equal]
-        changes += [Change(sort, old, new.own_name, seed)
+                 if old.subject == new.subject and (one == other) == is_equal]
+        changes += [Change(sort, old, new.own_name, FINDS_SEED)
                     for old, new in dice.sample(pairs, min(len(pairs), (count + is_equal) // 2))]
-    return changes + [Change("innocent", dice.choice(finds)[0], edit, seed + 1 + index)
+    return changes + [Change("innocent", dice.choice(finds)[0], edit, FINDS_SEED + 1 + index)
                       for index, edit in zip(range(count), cycle(INNOCENT))]
 
 
@@ -126,16 +135,15 @@ def call(program: Path, folder: Path, *words: str) -> "subprocess.CompletedProce
 class Judging:
     program: Path
     store: Path
-    seed: int  # with which the search has found each mutant alone
 
     def corpus_of(self, bug: Bug) -> Path:
         """Has one counterexample of the bug, as a project that knows it would."""
         file = result_file(self.store, self.program, bug.name,
-                           [bug.subject.digest, self.seed]).with_suffix(".db")
+                           bug.subject.digest).with_suffix(".db")
         if not file.exists():
             with tempfile.TemporaryDirectory() as name:
                 base = check_out(Path(name) / "base", bug)
-                search = call(self.program, base, "explore", FILE, *LIMITS, f"--seed={self.seed}",
+                search = call(self.program, base, "explore", FILE, *LIMITS, f"--seed={FINDS_SEED}",
                               f"--budget={10 * SECONDS}s")
                 if search.returncode != VIOLATED:
                     raise BadInput(f"the search does not find {bug.name} in its own build")
@@ -161,7 +169,7 @@ class Judging:
 
     def verdict_of(self, judge: str, change: Change) -> Verdict:
         file = result_file(self.store, self.program, f"{judge}/{change.name}",
-                           [change.open_bug.subject.digest, change.seed, self.seed])
+                           [change.open_bug.subject.digest, change.seed])
         if not file.exists():
             with tempfile.TemporaryDirectory() as name:
                 start = time.monotonic()
@@ -169,16 +177,6 @@ class Judging:
                 verdict = Verdict(result.returncode, time.monotonic() - start, result.stdout)
             save_result(file, asdict(verdict))
         return Verdict(**json.loads(file.read_text(encoding="utf-8")))
-
-
-def find_alone(pool: Executor, contestant: Contestant, bugs: list[Bug], seed: int,
-               store: Path) -> list[tuple[Bug, Result]]:
-    futures = [(bug, pool.submit(result_of, Search(contestant, bug, seed, SECONDS), store))
-               for bug in bugs if bug.subject.group == "mutants"]
-    finds = [(bug, it.result()) for bug, it in futures if it.result().outcome == "found"]
-    if not finds:
-        raise BadInput("--changes: the search finds none of these mutants")
-    return finds
 
 
 def measure_changes(pool: Executor, judging: Judging, changes: list[Change],

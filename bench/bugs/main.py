@@ -17,7 +17,7 @@ from pathlib import Path
 sys.path.insert(1, str(Path(__file__).resolve().parents[1]))
 
 from building import BUILT, build, build_protocols  # noqa: E402
-from changes import JUDGES, Judging, draw_changes, find_alone, measure_changes  # noqa: E402
+from changes import JUDGES, Judging, draw_changes, measure_changes, read_finds  # noqa: E402
 from contest import Contestant, Search, problem_of_witness, result_of  # noqa: E402
 from damage import count_damage, format_damage, has_marks  # noqa: E402
 from mutating import BadInput  # noqa: E402
@@ -92,7 +92,8 @@ def chosen_bugs(arguments: argparse.Namespace) -> list[Bug]:
             for bug in subject.bugs + ([subject.control] if has_controls else [])
             if (is_whole or not bug.is_sealed) and re.search(arguments.only, bug.name)
             and re.search(arguments.form.only, bug.name)
-            and (has_marks(bug) or not arguments.damage)]
+            and (has_marks(bug) or not arguments.damage)
+            and (subject.group == "mutants" or not arguments.changes)]
     if not bugs:
         raise BadInput(f"no open bug matches {arguments.only!r}")
     return bugs
@@ -201,7 +202,8 @@ def main() -> int:
     contestants = contestants_of(arguments)
     pool = ProcessPoolExecutor(arguments.jobs)
     try:
-        list(pool.map(build, subjects))
+        if not arguments.changes:  # which have builds of their own
+            list(pool.map(build, subjects))
         if any(each.has_own_actors for each in subjects):
             list(pool.map(build_protocols, {each.program for each in contestants}))
         if arguments.witnesses:
@@ -209,10 +211,10 @@ def main() -> int:
         if arguments.damage:
             return measure_damage(pool, contestants, bugs, seeds_of(arguments))
         if arguments.changes:
-            seed = arguments.first_seed
-            finds = find_alone(pool, contestants[0], bugs, seed, arguments.results)
-            measure_changes(pool, Judging(arguments.program, arguments.results, seed),
-                            draw_changes(finds, arguments.changes, seed),
+            # A selection has the same changes as the whole run.
+            changes = draw_changes(read_finds(), arguments.changes, arguments.first_seed)
+            measure_changes(pool, Judging(arguments.program, arguments.results),
+                            [it for it in changes if it.open_bug in bugs],
                             arguments.judge or list(JUDGES))
             return 0
         return report(bugs, run_searches(pool, contestants, bugs, arguments), arguments)

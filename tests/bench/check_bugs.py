@@ -10,6 +10,7 @@ from unittest import mock
 from case import ROOT
 
 sys.path[:0] = [str(ROOT / "bench/bugs"), str(ROOT / "bench")]
+import changes  # noqa: E402
 import contest  # noqa: E402
 import scores  # noqa: E402
 from damage import difference_in  # noqa: E402
@@ -78,6 +79,19 @@ class Figures(unittest.TestCase):
     def test_each_bug_has_a_witness(self):
         self.assertEqual(sorted(bug.witness for it in read_subjects() for bug in it.bugs),
                          sorted(ROOT.glob("bench/bugs/subjects/*/witnesses/*")))
+
+
+class Changes(unittest.TestCase):
+    def test_half_of_the_pairs_have_equal_symptoms(self):
+        finds = changes.read_finds()
+        symptoms = {bug.name: symptom for bug, symptom in finds}
+        drawn = changes.draw_changes(finds, 40, 1)
+        pairs = {(it.open_bug.name, f"{it.open_bug.subject.name}/{it.edit}")
+                 for it in drawn if it.sort != "innocent"}
+        self.assertEqual((len(pairs), sum(symptoms[old] == symptoms[new] for old, new in pairs)),
+                         (40, 20))
+        edits = [it.edit for it in drawn if it.sort == "innocent"]
+        self.assertEqual((len(edits), len(set(edits))), (40, 9))
 
 
 class Damage(unittest.TestCase):
