@@ -19,8 +19,10 @@ namespace {
 bool reaches_its_faults(const application& app, const stored_schedule& input,
                         const traced_trial& traced) {
     const std::string landmarks = stored_input(input.finding.value(), landmarks_input);
-    // Nothing marks the place of such a bug, for example of one that needs no fault.
-    if (landmarks.empty() && input.schedule.deviations.empty()) return false;
+    // Without a site or a landmark of a fault, nothing marks the place of the bug.
+    if (input.schedule.deviations.empty() &&
+        (landmarks.empty() || fault_count(input.schedule) == 0))
+        return false;
     const outcome trial = traced(input.schedule);
     return std::count(trial.met.begin(), trial.met.end(), false) == 0 &&
            (landmarks.empty() ||

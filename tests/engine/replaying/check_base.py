@@ -270,12 +270,11 @@ class Searches(BaseCase):
     def test_a_committed_counterexample_that_only_the_change_makes_hang_blocks_it(self) -> None:
         write("regressions/a.schedule", "partita schedule 1", "app program command=./shop")
         build("../base")
-        build(".", first="for (volatile int n = 0;;) n++;")
-        options = "--watchdog=200ms", "--base=../base"
+        build(".", first="extern unsigned sleep(unsigned); for (;;) sleep(1000);")
         write("a.campaign", "explore --trials=1 -- true")
-        for command in [("regress", "--from=regressions", *options),
-                        ("explore", "--trials=1", *options, "--", "true"),
-                        ("campaign", "run", "a.campaign", *options)]:
+        for command in [("regress", "--from=regressions", "--base=../base"),
+                        ("explore", "--trials=1", "--base=../base", "--", "true"),
+                        ("campaign", "run", "a.campaign", "--base=../base")]:
             with self.subTest(command[0]):
                 self.assertIn("holds on the base", self.text(*command, code=1))
 
