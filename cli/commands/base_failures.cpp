@@ -14,6 +14,7 @@
 #include <entrances/suites/test_place.hpp>
 #include <entrances/suites/test_suite.hpp>
 #include <partita/faults/fault_row.hpp>
+#include <partita/faults/thread_site.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/schedules/excuses.hpp>
 #include <partita/text/hash.hpp>
@@ -330,15 +331,41 @@ class base_checkout final : public base_build {
     }
 
     /// The neighbours of a race have stalls anywhere, and so find any race with that symptom.
-    /// Unless the change has renamed their function, a stall in another one is no close neighbour.
+    /// Unless the change has renamed their function, or has moved its accesses into others, a stall
+    /// in another one is no close neighbour.
     [[nodiscard]] bool is_other_race(const replayed& present, const replayed& old) const {
         const std::set<std::string> here = stalled_functions(present.outcome.replayed);
         const std::set<std::string> there = stalled_functions(old.outcome.replayed);
         if (here.empty() || there.empty() || std::ranges::find_first_of(here, there) != here.end())
             return false;
+        const std::set<std::string> surveyed = functions_with_places(present);
+        const bool is_survey_whole = std::ranges::includes(surveyed, here);
         return std::ranges::all_of(there, [&](const std::string& it) {
-            return trial_files_contain(present.app.value(), present.outcome.replayed,
+            return (surveyed.contains(it) || !is_survey_whole) &&
+                   trial_files_contain(present.app.value(), present.outcome.replayed,
                                        it.substr(it.find_last_of(":.") + 1), options_.isolation);
+        });
+    }
+
+    /// Those in which a thread could stall in the trial without its deviations.
+    [[nodiscard]] std::set<std::string> functions_with_places(const replayed& present) const {
+        const schedule& failing = present.outcome.replayed;
+        const schedule calm{failing.application, failing.steps, {}};
+        process_runner trials(present.app.value(), {}, options_.isolation);
+        const trial_report survey = trials.run_one({&calm, {}, wanted::survey});
+        std::set<std::string> functions;
+        for (const place_visits& each : survey.tally.places)
+            functions.emplace(function_of_place(each.place));
+        return functions;
+    }
+
+    /// Whether the base never performs one of the disk operations at which the faults act.
+    [[nodiscard]] bool lacks_operation_of(const schedule& failing) const {
+        return std::ranges::any_of(failing.deviations, [&](deviation it) {
+            if (!is_site_of(site_place::disk, it.site.parts())) return false;
+            it.site = site_label(it.site.parts().with_ordinal(1));
+            const std::optional<other_trial> old = run({failing.application, {}, {it}});
+            return old && !old->has_met_all;
         });
     }
 
@@ -386,9 +413,9 @@ class base_checkout final : public base_build {
             return fault_count(failing) != 0 && holds({failing.application, failing.steps, {}});
         }
         if (is_other_race(present, old)) return false;
-        // With a workload, the words differ from schedule to schedule.
-        if (failing.steps.empty() && here.explanation != there.explanation &&
-            is_at_other_file(present, old))
+        // With a workload, the words and the operations differ from schedule to schedule.
+        if (failing.steps.empty() && is_at_other_file(present, old) &&
+            (here.explanation != there.explanation || lacks_operation_of(failing)))
             return false;
         if (is_same_bug(needs, old_needs)) return true;
         if (!input.finding || old.outcome.fit != replay_fit::exact ||

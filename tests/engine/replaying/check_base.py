@@ -235,6 +235,13 @@ class Searches(BaseCase):
                   checks=("visitors + income - 2",))
         self.assertIn("at pay", self.change(1))
 
+    def test_a_race_that_has_moved_into_accessors_is_old(self) -> None:
+        accessors = ("int load(_Atomic int *it) { return *it; } "
+                     "void save(_Atomic int *it, int value) { *it = value; }")
+        build("../base", RACE, "", checks=("visitors",))
+        build(".", "save(&{0}, load(&{0}) + 1);", "", first=accessors, checks=("visitors",))
+        self.assertIn("no new failure", self.change(0))
+
     def test_a_test_that_always_fails_on_the_base_excuses_no_race(self) -> None:
         build("../base", checks=("other",))
         build(".", RACE)
@@ -299,6 +306,16 @@ class Searches(BaseCase):
         self.assertIn("part2 is cut", self.text(
             "crash-test", "--setup=seq 9 | tee part1 > part2", f"--check={check}",
             "--base=../base", "--", "sh", "save", code=1))
+
+    def test_so_it_does_if_the_check_does_not_name_them(self) -> None:
+        search = ("crash-test", "--setup=seq 9 | tee part1 > part2", "--base=../base",
+                  "--check=grep -q 9 part1 && grep -q 9 part2", "--", "sh", "save")
+        write("../base/save", "seq 9 > part1")
+        write("save", "seq 9 > part1; sync; seq 9 > part2")
+        self.text(*search, code=1)
+        write("../base/save", "seq 9 > part1; sync; seq 9 > part2")
+        write("save", "seq 9 > part1; sync; echo >> part2; seq 9 > part2")
+        self.text(*search)
 
     def test_a_race_that_now_fails_without_a_stall_is_new(self) -> None:
         for directory in ".", "../base":
