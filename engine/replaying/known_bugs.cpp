@@ -96,14 +96,14 @@ known_bugs::known_bugs(const catalog& systems, const std::vector<stored_schedule
     for (const stored_schedule& each : inputs) entries_.push_back({each});
 }
 
-void known_bugs::replay(entry& stored) const {
+void known_bugs::replay(entry& stored, const isolation_options& isolation) const {
     const counterexample& finding = stored.input.finding.value();
-    const replayed present = replay_alone(systems_, stored.input, isolation_);
+    const replayed present = replay_alone(systems_, stored.input, isolation);
     const replay_outcome& outcome = present.outcome;
     if (!present.reproduces()) return;
     const violation& problem = outcome.report.violation.value();
     if (present.fails_differently && (outcome.fit != replay_fit::exact ||
-                                      !is_reworded(systems_, stored.input, problem, isolation_)))
+                                      !is_reworded(systems_, stored.input, problem, isolation)))
         return;
     const application& app = present.app.value();
     stored.is_identified = finding.violation.identity || !problem.identity ||
@@ -112,7 +112,7 @@ void known_bugs::replay(entry& stored) const {
     stored.needs->symptom = problem;
     const bool may_have_moved = outcome.trace_changed && stored.needs->has_narrow_window();
     if (finding.inputs.contains(needs_input) && !may_have_moved) return;
-    process_runner trials(app, {}, isolation_);
+    process_runner trials(app, {}, isolation);
     failure_needs measured = measured_needs(app, outcome.replayed, outcome.report, trials);
     if (!measured.stalled.empty() && may_have_moved && !is_same_bug(measured, *stored.needs))
         return;
@@ -120,10 +120,22 @@ void known_bugs::replay(entry& stored) const {
     if (!outcome.trace_changed || measured.has_narrow_window()) stored.needs = std::move(measured);
 }
 
-bool known_bugs::has_symptom(entry& stored, const violation& problem) const {
+void known_bugs::replay_in_time(entry& stored) {
+    isolation_options bounded = isolation_;
+    bounded.deadline = std::min(bounded.deadline, deadline_);
+    try {
+        replay(stored, bounded);
+    } catch (const interrupted&) {
+        if (std::chrono::steady_clock::now() < deadline_) throw;
+        stored.needs.reset();
+        is_cut_ = true;
+    }
+}
+
+bool known_bugs::has_symptom(entry& stored, const violation& problem) {
     const violation& own = stored.input.finding.value().violation;
     if (own.property != problem.property || own.kind != problem.kind) return false;
-    if (!stored.is_replayed) replay(stored);
+    if (!stored.is_replayed) replay_in_time(stored);
     stored.is_replayed = true;
     return stored.needs && same_failure(stored.needs->symptom, problem);
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <optional>
 #include <string>
 #include <vector>
@@ -23,6 +24,10 @@ class known_bugs {
     /// Whether an entry has this failure, by whichever faults.
     [[nodiscard]] bool has_entry_for(const violation&);
 
+    /// An entry whose replay has not ended by then excuses nothing, and is_cut() is true.
+    void set_deadline(std::chrono::steady_clock::time_point deadline) { deadline_ = deadline; }
+    [[nodiscard]] bool is_cut() const { return is_cut_; }
+
    private:
     struct entry {
         stored_schedule input;
@@ -31,12 +36,15 @@ class known_bugs {
         bool is_identified = true;  ///< otherwise the replay may have met any bug of its kind
     };
 
-    void replay(entry&) const;
-    [[nodiscard]] bool has_symptom(entry&, const violation&) const;
+    void replay(entry&, const isolation_options&) const;
+    void replay_in_time(entry&);
+    [[nodiscard]] bool has_symptom(entry&, const violation&);
 
     const catalog& systems_;
     isolation_options isolation_;
     std::vector<entry> entries_;
+    std::chrono::steady_clock::time_point deadline_ = std::chrono::steady_clock::time_point::max();
+    bool is_cut_ = false;
 };
 
 /// The counterexamples that are about this application with these parameters, and are not marked

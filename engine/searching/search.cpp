@@ -75,6 +75,7 @@ search_loop::search_loop(const search_request& own_request, fault_plan offered)
       triage_(request.target, request.fails_at_first_start(), traced_in(workers_), result.excuses),
       shrinks_(request.shrinks) {
     if (request.uses_twin) workers_.expect_twin();
+    if (request.skipped != nullptr) request.skipped->set_deadline(deadline_of_checks());
 }
 
 // ---- time ----
@@ -122,7 +123,10 @@ double search_loop::seconds() const { return seconds_since(start_) - result.shri
 bool search_loop::count_if_known(const schedule& failing, const trial_report& report) {
     const bool is_counted = earlier_.count_drawn(failing, report, trials_.work());
     if (request.base != nullptr) workers_.set_deadline(deadline_of_trials());  // it may have moved
-    return is_counted || triage_.count_if_listed(failing, report);
+    if (is_counted || triage_.count_if_listed(failing, report)) return true;
+    if (request.skipped == nullptr || !request.skipped->is_cut()) return false;
+    result.unmeasured.emplace(failing, report);  // it may be known or new
+    return true;
 }
 
 void search_loop::announce(const schedule& failing, const trial_report& report) {

@@ -66,7 +66,7 @@ struct search_result {
     std::vector<sensitive_failure> sensitive_to_time{};
     std::optional<duration> delay_max{};  ///< the threshold at the end of the search
     std::vector<failed_trial> first_start_failures{};
-    /// A failure that triage could not finish, because a signal came.
+    /// A failure that triage could not finish, because a signal came or the time ended.
     std::optional<failed_trial> unmeasured{};
     /// What makes a search without a failure less than the user expects.
     std::vector<std::string> shortfalls{};

@@ -97,6 +97,19 @@ class Windows(StoreCase):
         self.text(*SEARCH, "--base=../base", code=1)
 
 
+class Budgets(ClusterCase):
+    def test_a_replay_that_outlasts_the_budget_excuses_nothing(self):
+        lines = "if [ -e lock ]; then exit 3; fi", "touch lock /dev/shm/hot; sync; exec sleep 999"
+        write("db.sh", *lines)
+        self.cluster("node db: sh db.sh", "setup: sleep 1", "client: sleep 5", "faults: kill")
+        self.text(*SEARCH, code=1)
+        # The stored kill now leads to endless work, and a power loss to the failure.
+        write("db.sh", "if [ -e /dev/shm/hot ]; then yes | sha512sum; fi", *lines)
+        self.assertIn("before it was examined", self.report(
+            "explore", "a.cluster", "--jobs=1", "--skip-known", "--no-shrink", "--budget=8s",
+            "--kinds=crash", code=4)["reason"]["explanation"])
+
+
 class Reasons(ClusterCase):
     def test_a_line_of_each_start_is_not_quoted(self):
         write("db.sh", "echo WARNING: saving may fail", "echo version 7",
