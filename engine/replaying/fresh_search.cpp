@@ -30,13 +30,26 @@ bool reaches_its_faults(const application& app, const stored_schedule& input,
                 landmarks_of(app, with_packet_sites(app, input.schedule, trial.trace), trial));
 }
 
+bool has_other_entry(const stored_schedule& input, const failure_needs& found) {
+    return std::ranges::any_of(entries_next_to(input), [&](const stored_schedule& it) {
+        return is_same_bug(found, needs_of(it.finding.value()));
+    });
+}
+
 /// An edit can move a window, as by renaming its files, so only another entry shows another bug.
 bool may_have_moved(const stored_schedule& input, const failure_needs& found) {
     const failure_needs stored = needs_of(input.finding.value());
     return stored.has_narrow_window() && is_same_bug(found, stored.without_windows()) &&
-           std::ranges::none_of(entries_next_to(input), [&](const stored_schedule& it) {
-               return is_same_bug(found, needs_of(it.finding.value()));
-           });
+           !has_other_entry(input, found);
+}
+
+/// A rarer failure than the stored one is another bug. But a shrink may have left a fault that only
+/// gives the others their time, so the stored one may need more than the same window.
+bool is_stored_bug(const stored_schedule& input, const failure_needs& found) {
+    const failure_needs stored = needs_of(input.finding.value());
+    return is_same_bug(stored, found) &&
+           (is_same_bug(found, stored) ||
+            (found.has_narrow_window() && !has_other_entry(input, found)));
 }
 
 }  // namespace
@@ -60,7 +73,6 @@ void search_afresh(const stored_schedule& input, const isolation_options& isolat
         return finding.schedule.application.parameters.contains(it.first) &&
                !fixed.contains(it.first);
     });
-    const failure_needs stored = needs_of(finding);
     std::uint64_t work = 0;
     int shrinks = 0;
     bool is_doubtful = false;
@@ -78,8 +90,7 @@ void search_afresh(const stored_schedule& input, const isolation_options& isolat
                 .result;
         if (shrunk.report.verdict != verdict::violated) return true;
         const failure_needs needs = measured_needs(app, shrunk.smallest, shrunk.report, trials);
-        // A rarer failure than the stored one is another bug.
-        if (is_same_bug(needs, stored) && is_same_bug(stored, needs)) found = std::move(shrunk);
+        if (is_stored_bug(input, needs)) found = std::move(shrunk);
         is_doubtful = is_doubtful || (!found && may_have_moved(input, needs));
         return !found && ++shrinks < shrinks_max;
     };

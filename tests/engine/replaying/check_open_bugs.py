@@ -127,6 +127,15 @@ class Fixes(StoreCase):
         self.build(hasty=0)
         self.text("regress", "--neighbours=40")
 
+    def test_nor_is_it_if_the_shrink_has_left_a_spare_fault(self):
+        self.text("corpus", "export", "--all", "--out=files")
+        file, = pathlib.Path("files").iterdir()
+        needs = "# input needs: "
+        file.write_text(file.read_text().replace(needs, f"{needs}crash db unknown\n{needs}"))
+        self.build(batch=5)
+        self.assertIn("searched again",
+                      self.text("regress", "--from=files", "--neighbours=40", code=1))
+
     def test_nor_is_it_for_a_bug_that_needs_no_fault(self):
         os.remove("partita.db")
         self.build(hasty=0, drops=1)
