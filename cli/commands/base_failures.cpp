@@ -331,8 +331,8 @@ class base_checkout final : public base_build {
     }
 
     /// The neighbours of a race have stalls anywhere, and so find any race with that symptom.
-    /// Unless the change has renamed their function, or has moved its accesses into others, a stall
-    /// in another one is no close neighbour.
+    /// Unless the change has renamed their function, or has moved its accesses into one that it
+    /// calls, a stall in another one is no close neighbour.
     [[nodiscard]] bool is_other_race(const replayed& present, const replayed& old) const {
         const std::set<std::string> here = stalled_functions(present.outcome.replayed);
         const std::set<std::string> there = stalled_functions(old.outcome.replayed);
@@ -341,9 +341,21 @@ class base_checkout final : public base_build {
         const std::set<std::string> surveyed = functions_with_places(present);
         const bool is_survey_whole = std::ranges::includes(surveyed, here);
         return std::ranges::all_of(there, [&](const std::string& it) {
-            return (surveyed.contains(it) || !is_survey_whole) &&
-                   trial_files_contain(present.app.value(), present.outcome.replayed,
-                                       it.substr(it.find_last_of(":.") + 1), options_.isolation);
+            const std::string name = it.substr(it.find_last_of(":.") + 1);
+            return (surveyed.contains(it) || !is_survey_whole || !stalls_within(present, name)) &&
+                   trial_files_contain(present.app.value(), present.outcome.replayed, name,
+                                       options_.isolation);
+        });
+    }
+
+    /// Whether the function is among the nearest callers of a stalled thread.
+    [[nodiscard]] bool stalls_within(const replayed& present, const std::string& function) const {
+        const application& app = present.app.value();
+        const outcome trial = run_warm(app, present.outcome.replayed, options_.isolation);
+        return std::ranges::any_of(trial.trace.events(), [&](const traced_event& it) {
+            const auto step = app.thread_step_in(trial.trace, it);
+            return step && step->stall != duration{0} &&
+                   step->text.find(function) != std::string::npos;
         });
     }
 

@@ -242,6 +242,14 @@ class Searches(BaseCase):
         build(".", "save(&{0}, load(&{0}) + 1);", "", first=accessors, checks=("visitors",))
         self.assertIn("no new failure", self.change(0))
 
+    def test_a_fix_through_an_accessor_excuses_no_other_race(self) -> None:
+        checks = ("visitors + income - 2",)
+        for directory, greet, pay in ("../base", RACE, ATOMIC), (".", "add(&{0});", RACE):
+            build(directory, "void greet(void) {{ " + greet + " }} greet();",
+                  "void pay(void) {{ " + pay + " }} pay();",
+                  first="void add(_Atomic int *it) { ++*it; }", checks=checks)
+        self.assertIn("at pay", self.change(1))
+
     def test_a_test_that_always_fails_on_the_base_excuses_no_race(self) -> None:
         build("../base", checks=("other",))
         build(".", RACE)
