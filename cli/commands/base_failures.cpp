@@ -371,13 +371,20 @@ class base_checkout final : public base_build {
         return functions;
     }
 
-    /// Whether the base never performs one of the disk operations at which the faults act.
+    /// Whether the base never performs one of the disk operations at which the faults act. An added
+    /// sync does no damage, so it counts only if no other operation is involved.
     [[nodiscard]] bool lacks_operation_of(const schedule& failing) const {
-        return std::ranges::any_of(failing.deviations, [&](deviation it) {
-            if (!is_site_of(site_place::disk, it.site.parts())) return false;
-            it.site = site_label(it.site.parts().with_ordinal(1));
-            const std::optional<other_trial> old = run({failing.application, {}, {it}});
+        const auto misses = [&](const site_parts& site, std::uint64_t ordinal) {
+            const deviation probe{"kill", site_label(site.with_ordinal(ordinal)), {}};
+            const std::optional<other_trial> old = run({failing.application, {}, {probe}});
             return old && !old->has_met_all;
+        };
+        return std::ranges::any_of(failing.deviations, [&](const deviation& it) {
+            const site_parts site = it.site.parts();
+            if (site.verb() == "sync" && failing.deviations.size() > 1) return false;
+            // The first one may belong to the set-up, in which no fault acts.
+            return is_site_of(site_place::disk, site) && misses(site, 1) &&
+                   misses(site, site.ordinal());
         });
     }
 

@@ -322,8 +322,9 @@ class Searches(BaseCase):
         write("save", "seq 9 > part1; sync; seq 9 > part2")
         self.text(*search, code=1)
         write("../base/save", "seq 9 > part1; sync; seq 9 > part2")
-        write("save", "seq 9 > part1; sync; echo >> part2; seq 9 > part2")
-        self.text(*search)
+        for rest in "echo >> part2; seq 9 > part2", "seq 9 > part2; sync part2":
+            write("save", f"seq 9 > part1; sync; {rest}")
+            self.text(*search)
 
     def test_a_race_that_now_fails_without_a_stall_is_new(self) -> None:
         for directory in ".", "../base":
