@@ -6,6 +6,7 @@
 
 #include <partita/cli/program.hpp>
 #include <partita/partita.hpp>
+#include <partita/workers/interrupted_end.hpp>
 #include <partita/workers/interruptions.hpp>
 
 #include "background_program.hpp"
@@ -74,6 +75,17 @@ TEST(interruption, a_second_signal_ends_the_program_at_once) {
     const auto done = here.call_function(main, {"program"});
     EXPECT_EQ(done.code, -1) << done;
     EXPECT_EQ(done.out, std::to_string(SIGTERM) + "\n") << done;
+}
+
+TEST(interruption, a_program_that_has_no_time_for_its_report_still_fails) {
+    const test_directory here;
+    const auto main = [](int, char**) -> int {
+        const cli::interruptions handlers;
+        engine::note_failure_found(true);
+        ::raise(SIGTERM);
+        while (true) ::pause();
+    };
+    EXPECT_EQ(here.call_function(main, {"program"}).code, 1);
 }
 
 /// Fails in its first trial, which is run twice, and hangs in all that follow.

@@ -9,12 +9,14 @@
 #include <unistd.h>
 
 #include <partita/runtime/worker_process.hpp>
+#include <partita/workers/interrupted_end.hpp>
 
 namespace partita::engine {
 namespace {
 
 volatile sig_atomic_t last_signal = 0;
 volatile std::time_t last_time = 0;
+volatile sig_atomic_t has_failure = 0;
 /// A copy of `last_signal` that the workers of the process `signal_owner` share. May be null.
 volatile sig_atomic_t* shared_signal = nullptr;
 volatile pid_t signal_owner = 0;
@@ -29,10 +31,9 @@ std::atomic<std::chrono::steady_clock::time_point> first_signal_time;
 
 /// Files are replaced atomically, the corpus has transactions, and workers die with their parent.
 void end_at_once(int) {
-    constexpr int inconclusive_exit_code = 4;
     constexpr std::string_view text = "interrupted\n";
     [[maybe_unused]] const ssize_t count = ::write(STDERR_FILENO, text.data(), text.size());
-    ::_exit(inconclusive_exit_code);
+    ::_exit(interrupted_exit_code());
 }
 
 void begin_to_end() {
@@ -71,8 +72,17 @@ void share_signal_with_workers() {
 
 }  // namespace
 
+void note_failure_found(bool is_found) { has_failure = is_found ? 1 : 0; }
+
+int interrupted_exit_code() {
+    constexpr int violated = 1;
+    constexpr int inconclusive = 4;
+    return has_failure != 0 ? violated : inconclusive;
+}
+
 interruptions::interruptions() {
     last_signal = 0;
+    has_failure = 0;
     share_signal_with_workers();
     struct sigaction action {};
     action.sa_handler = &record_signal;  // no SA_RESTART: blocking calls must return
