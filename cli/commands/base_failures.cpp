@@ -107,6 +107,18 @@ std::set<std::string> files_of_faults(const schedule& input) {
     return files;
 }
 
+/// Whether a text like `in shop::add (shop.cpp:12), called by main` names exactly this function.
+bool has_frame(const std::string& text, const std::string& function) {
+    for (std::size_t begin = text.find(function, 1); begin != std::string::npos;
+         begin = text.find(function, begin + 1)) {
+        const std::string_view rest = std::string_view(text).substr(begin + function.size());
+        if (std::string_view(" :.").find(text[begin - 1]) != std::string_view::npos &&
+            (rest.empty() || rest.starts_with(',') || rest.starts_with(" (")))
+            return true;
+    }
+    return false;
+}
+
 void add_excuse(replayed& replay, const schedule& failing) {
     replay.excuses.add(excused_trials{excuse::baseline, {"base"}, 1, failing});
 }
@@ -354,8 +366,7 @@ class base_checkout final : public base_build {
         const outcome trial = run_warm(app, present.outcome.replayed, options_.isolation);
         return std::ranges::any_of(trial.trace.events(), [&](const traced_event& it) {
             const auto step = app.thread_step_in(trial.trace, it);
-            return step && step->stall != duration{0} &&
-                   step->text.find(function) != std::string::npos;
+            return step && step->stall != duration{0} && has_frame(step->text, function);
         });
     }
 

@@ -250,6 +250,14 @@ class Searches(BaseCase):
                   first="void add(_Atomic int *it) { ++*it; }", checks=checks)
         self.assertIn("at pay", self.change(1))
 
+    def test_nor_does_it_if_that_race_is_in_a_function_with_a_longer_name(self) -> None:
+        checks = ("visitors + income - 2",)
+        for directory, pay, repay in ("../base", RACE, ATOMIC), (".", "add(&{0});", RACE):
+            build(directory, "void pay(void) {{ " + pay + " }} pay();",
+                  "void repay(void) {{ " + repay + " }} repay();",
+                  first="void add(_Atomic int *it) { ++*it; }", checks=checks)
+        self.assertIn("at repay", self.change(1))
+
     def test_a_test_that_always_fails_on_the_base_excuses_no_race(self) -> None:
         build("../base", checks=("other",))
         build(".", RACE)
