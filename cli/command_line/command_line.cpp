@@ -1,5 +1,5 @@
 #include <cli/command_line/command_line.hpp>
-#include <partita/workers/interrupted_end.hpp>
+#include <partita/workers/interruptions.hpp>
 #include <partita/workers/twin.hpp>
 
 #include <algorithm>
@@ -244,7 +244,7 @@ int run_command_line(int argc, char** argv, std::vector<application> application
             {argv + std::min(argc, 1), argv + argc}, parts);
     } catch (const interrupted&) {
         complain("interrupted");
-        return engine::interrupted_exit_code();
+        return engine::interruptions::exit_code();
     } catch (const std::exception& error) {
         // Bad input or a lack of system resources. Results printed so far remain valid.
         complain(program + ": " + one_line(error.what()));

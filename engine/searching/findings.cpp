@@ -7,7 +7,7 @@
 #include <engine/replaying/counterexamples.hpp>
 #include <engine/replaying/lost_checks.hpp>
 #include <engine/wording/failure.hpp>
-#include <partita/workers/interrupted_end.hpp>
+#include <partita/workers/interruptions.hpp>
 
 namespace partita::engine {
 
@@ -45,7 +45,8 @@ void findings::add(const failing_trial& failing, const describe_function& descri
 
 const counterexample& findings::add(schedule input, const trial_report& report) {
     if (options_.screen) options_.screen(input);
-    if (report.verdict == verdict::violated) note_failure_found(true);  // storing can take long
+    if (report.verdict == verdict::violated)
+        interruptions::note_failure(true);  // storing can take long
     last_input_ = input;
     found_.push_back(entry_for(std::move(input), report));
     if (options_.save) store(found_.back());
@@ -94,7 +95,7 @@ counterexample findings::entry_for(schedule input, const trial_report& report) c
 void findings::withdraw() {
     if (last_is_new_) remove(found_.back().id);
     found_.pop_back();
-    if (found_.empty()) note_failure_found(false);
+    if (found_.empty()) interruptions::note_failure(false);
 }
 
 bool findings::is_minimal(const decision_set& decisions) {

@@ -6,7 +6,6 @@
 
 #include <partita/cli/program.hpp>
 #include <partita/partita.hpp>
-#include <partita/workers/interrupted_end.hpp>
 #include <partita/workers/interruptions.hpp>
 
 #include "background_program.hpp"
@@ -81,7 +80,7 @@ TEST(interruption, a_program_that_has_no_time_for_its_report_still_fails) {
     const test_directory here;
     const auto main = [](int, char**) -> int {
         const cli::interruptions handlers;
-        engine::note_failure_found(true);
+        engine::interruptions::note_failure(true);
         ::raise(SIGTERM);
         while (true) ::pause();
     };

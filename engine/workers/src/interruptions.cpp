@@ -9,7 +9,6 @@
 #include <unistd.h>
 
 #include <partita/runtime/worker_process.hpp>
-#include <partita/workers/interrupted_end.hpp>
 
 namespace partita::engine {
 namespace {
@@ -33,7 +32,7 @@ std::atomic<std::chrono::steady_clock::time_point> first_signal_time;
 void end_at_once(int) {
     constexpr std::string_view text = "interrupted\n";
     [[maybe_unused]] const ssize_t count = ::write(STDERR_FILENO, text.data(), text.size());
-    ::_exit(interrupted_exit_code());
+    ::_exit(interruptions::exit_code());
 }
 
 void begin_to_end() {
@@ -72,9 +71,9 @@ void share_signal_with_workers() {
 
 }  // namespace
 
-void note_failure_found(bool is_found) { has_failure = is_found ? 1 : 0; }
+void interruptions::note_failure(bool is_found) { has_failure = is_found ? 1 : 0; }
 
-int interrupted_exit_code() {
+int interruptions::exit_code() {
     constexpr int violated = 1;
     constexpr int inconclusive = 4;
     return has_failure != 0 ? violated : inconclusive;
