@@ -31,10 +31,15 @@ class search_worlds {
     void report(explore_outcome&) const;
 
    private:
+    /// Call within rc::gen::exec.
+    [[nodiscard]] application_reference draw_new() const;
+    /// Whether a trial may have a world of its own, without other work that pays for its set-up.
+    [[nodiscard]] bool is_boot_free() const;
     [[nodiscard]] std::uint64_t weight_of(const application_reference&) const;
     [[nodiscard]] bool can_age() const;
 
     const search_space& space_;
+    seed_series seeds_{space_.options};
     application_reference usual_;
     std::vector<application_reference> booted_;
     std::uint64_t boots_ = 0;
