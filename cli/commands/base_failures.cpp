@@ -107,13 +107,14 @@ std::set<std::string> files_of_faults(const schedule& input) {
     return files;
 }
 
-/// Whether a text like `in shop::add (shop.cpp:12), called by main` names exactly this function.
+/// Whether a text like `in shop::add (shop.cpp:12), called by main` has a function of this name, in
+/// any scope. A compiler's clone such as `add.part.0` counts, and so does a closure within it.
 bool has_frame(const std::string& text, const std::string& function) {
     for (std::size_t begin = text.find(function, 1); begin != std::string::npos;
          begin = text.find(function, begin + 1)) {
         const std::string_view rest = std::string_view(text).substr(begin + function.size());
         if (std::string_view(" :.").find(text[begin - 1]) != std::string_view::npos &&
-            (rest.empty() || rest.starts_with(',') || rest.starts_with(" (")))
+            (rest.empty() || rest.find_first_of(",.:") == 0 || rest.starts_with(" (")))
             return true;
     }
     return false;
