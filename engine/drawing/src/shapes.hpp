@@ -21,8 +21,8 @@ struct search_setting {
     const schedule& undisturbed;  ///< the first trial: explore_options::base, if there is one
 };
 
-/// The seeds of a search. Each purpose has a series of its own, so the tenth trial of one shape does
-/// not depend on how many trials the other shapes have had.
+/// The seeds of a search. Each purpose has a series of its own, so the tenth trial of one shape
+/// does not depend on how many trials the other shapes have had.
 class seed_series {
    public:
     explicit seed_series(const explore_options&);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 
 #include <rapidcheck.h>
 
@@ -122,7 +123,8 @@ class default_search final : public shape_table {
         if (auto world = worlds_.take_ageing()) {
             trial_draft draft(space_, space_.user_lines.background());
             draft.world = std::move(*world);
-            drawn_trial trial = completed({.draft = std::move(draft), .is_ageing = true});
+            drawn_trial trial = completed(
+                {.draft = std::move(draft), .is_ageing = true, .seed = seeds_.next_for("ageing")});
             trial.shape = static_cast<std::size_t>(part::aged);
             trial.is_examinable = false;
             return trial;

@@ -36,6 +36,7 @@ search_worlds::search_worlds(const search_space& space)
 void search_worlds::learn(const trial_report& report) {
     const std::uint64_t work = 1 + report.work - report.tally.setup_work;
     if (!setup_work_) setup_work_ = report.tally.setup_work;
+    ++trials_;
     work_ += work;
     // The worlds come in the same order, whichever trials have paid for them.
     if (!is_boot_free() && boots_ * *setup_work_ * odds::work_per_boot_work <= work_)
@@ -64,7 +65,8 @@ std::uint64_t search_worlds::weight_of(const application_reference& world) const
 }
 
 bool search_worlds::is_boot_free() const {
-    return boots_ <= space_.app.varied_values.size() || setup_work_.value_or(0) == 0;
+    return boots_ <= space_.app.varied_values.size() ||
+           trials_ * setup_work_.value_or(0) * odds::work_per_boot_work <= work_;
 }
 
 application_reference search_worlds::draw_new() const {

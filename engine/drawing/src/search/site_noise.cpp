@@ -114,19 +114,6 @@ rc::Gen<std::size_t> site_noise::any_source(site_choice choice, const fault_form
     return steady_index(std::move(sources));
 }
 
-const site_noise::series* site_noise::any_series(const site_type& type, node_id node,
-                                                 const std::vector<const series*>& used) {
-    std::vector<const series*> own;
-    std::vector<candidate> names;
-    for (const auto& [stem, each] : type.stems) {
-        if (node != node_id{} && (each.sample.node != node || std::ranges::count(used, &each) != 0))
-            continue;
-        own.push_back(&each);
-        names.push_back({each.name, 1});
-    }
-    return own.empty() ? nullptr : own[*steady_index(std::move(names))];
-}
-
 void site_noise::learn(const known_trial& trial) {
     ++trials_;
     for (const moment& each : trial.measured.moments) {
@@ -189,9 +176,13 @@ std::optional<drafted_fault> site_noise::ambush(const trial_draft& draft, node_i
     std::vector<const series*> used;
     duration longest = std::chrono::milliseconds(1);
     for (std::int64_t left = odds::ambush_types_max; left > 0; --left) {
-        const series* const next = any_series(*heavy_[*sources].type, node, used);
-        if (next == nullptr) continue;
-        const series& sites = *used.emplace_back(next);
+        std::vector<const series*> own;
+        for (const auto& [stem, each] : heavy_[*sources].type->stems) {
+            if (each.sample.node == node && std::ranges::count(used, &each) == 0)
+                own.push_back(&each);
+        }
+        if (own.empty()) continue;
+        const series& sites = *used.emplace_back(gen::pick(own));
         std::optional<drafted_fault> fault = fault_in(sites, form, draft);
         if (!fault || (!fault->length && !stays_down)) continue;
         auto& line = std::get<deviation>(fault->line);
@@ -238,15 +229,16 @@ void site_noise::add_light_at(const source& place, trial_draft& draft, const ord
             : *gen::magnitude(2, is_plain ? 2 : odds::sites_per_noise_max);
     const std::uint64_t seed = *gen::seed();
     for (const auto& [stem, each] : place.type->stems) {
-        random_source random(mix_bits(seed ^ each.name));
+        const std::uint64_t own_seed = mix_bits(seed ^ each.name);
         std::optional<drafted_fault> fault;
         const auto first = static_cast<std::int64_t>(counts.of(each));
         // Such noise causes further messages.
         const std::int64_t count = each.count_in(draft) + (is_plain ? odds::rounds_min : 0);
-        for (std::int64_t next = 1; next <= std::min(count, odds::noise_ordinals_max); ++next) {
+        for (auto left = std::min(count, odds::noise_ordinals_max); left > 0; --left) {
+            random_source random(own_seed + static_cast<std::uint64_t>(left));
             if (!random.chance(1, sites_per_fault)) continue;
             if (!fault && !(fault = fault_in(each, *place.form, draft))) break;
-            set_ordinal(std::get<deviation>(fault->line), first + next);
+            set_ordinal(std::get<deviation>(fault->line), first + left);
             if (is_plain && !space_.has_sizes(kind)) vary_delay(*fault, draft.odds->scale, random);
             draft.add_light(*fault);
             if (kind == fault_kind::choice) fault.reset();
@@ -289,7 +281,7 @@ void site_noise::add_heavy(trial_draft& draft, std::span<const moment> earlier) 
         const source& place = heavy_[*sources];
         for (auto repeats = *gen::magnitude(1, odds::noise_repeats_max); repeats > 0;
              --repeats, --left) {
-            const series& each = *any_series(*place.type);
+            const series& each = gen::pick(place.type->stems).second;
             std::optional<drafted_fault> fault = fault_in(each, *place.form, draft);
             if (!fault) continue;
             fault->details.clear();

@@ -71,9 +71,7 @@ class site_noise {
     /// Of `heavy_`. With a form, the others get 0.
     [[nodiscard]] rc::Gen<std::size_t> any_source(site_choice = site_choice::any,
                                                   const fault_form* = nullptr) const;
-    /// One that the node has, unless all are `used`. Without a node, any. Call within rc::gen::exec.
-    [[nodiscard]] static const series* any_series(const site_type&, node_id = {},
-                                                  const std::vector<const series*>& used = {});
+    /// Call within rc::gen::exec.
     void add_light_at(const source&, trial_draft&, const ordinals&, bool has_own_sites) const;
     [[nodiscard]] series* series_of(const site_class&, const moment&);
     [[nodiscard]] std::optional<drafted_fault> fault_in(const series&, const fault_form&,

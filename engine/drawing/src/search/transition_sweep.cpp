@@ -267,8 +267,7 @@ std::optional<transition_sweep::turn> transition_sweep::take_turn(
         for (const target& each : targets_) {
             const std::uint64_t name =
                 name_hash(each.place->site.text(), name_hash(each.form->name));
-            aims.push_back(
-                {name + static_cast<std::uint64_t>(each.staged.begin.count()), each.weight});
+            aims.push_back({name ^ each.origin->seed, each.weight});
         }
         std::swap(targets_[*steady_index(std::move(aims))], targets_.back());
         std::optional<trial_draft> draft = trial_at(targets_.back());
