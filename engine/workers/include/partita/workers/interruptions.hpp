@@ -23,7 +23,7 @@ class interruptions {
     /// Whether the time for work after the signal has ended. All that is left must be abandoned.
     [[nodiscard]] static bool is_overdue();
 
-    /// Says whether the search has a new failure. An object begins without one.
+    /// Records whether the search has a new failure. An object begins without one.
     static void note_failure(bool is_found);
     /// For a program that a signal has ended before its report: 1 with a failure, and otherwise 4.
     [[nodiscard]] static int exit_code();
