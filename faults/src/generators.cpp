@@ -8,7 +8,6 @@
 #include <rapidcheck.h>
 
 #include <partita/faults/kind.hpp>
-#include <partita/runtime/random_source.hpp>
 
 namespace partita::gen {
 
@@ -31,10 +30,10 @@ placed_fault place_any_step(const placement_draw& draw) {
 
 rc::Gen<std::int64_t> between(std::int64_t low, std::int64_t high) {
     // rc::gen::inRange prepares shrinks, which cost more than the rest of a draw.
-    // The number is scaled to the range, so a similar range gives a similar result.
+    const auto count = static_cast<std::uint64_t>(std::max(low, high) - low + 1);
     return [=](const rc::Random& random, int) {
-        random_source numbers(rc::Random(random).next());
-        return rc::shrinkable::just(numbers.between(low, std::max(low, high)));
+        return rc::shrinkable::just(low +
+                                    static_cast<std::int64_t>(rc::Random(random).next() % count));
     };
 }
 

@@ -18,17 +18,6 @@ void add(shape_counts& counts, const trial_report& report, bool is_fresh) {
 
 }  // namespace
 
-seed_series::seed_series(const explore_options& options) : seed_(options.seed) {
-    // A search that continues others must not repeat their trials.
-    if (options.memory && options.memory->trials != 0)
-        seed_ = mix_bits(seed_) ^ options.memory->trials;
-}
-
-std::uint64_t seed_series::next_for(std::string_view purpose) {
-    const std::uint64_t name = name_hash(purpose);
-    return mix_bits(mix_bits(mix_bits(seed_) ^ name) + counts_[name]++);
-}
-
 trial_source::trial_source(const application& app, const application_reference& reference,
                            const fault_plan& plan, const explore_options& options)
     : undisturbed_(options.base.value_or(undisturbed(app, reference.parameters))),
@@ -65,7 +54,7 @@ std::optional<drawn_trial> trial_source::next_survey() {
 drawn_trial trial_source::draw() {
     if (auto trial = examiner_->take_given()) return std::move(*trial);
     drawn_trial trial = shapes_->draw();
-    examiner_->consider(trial, shape_name(trial));
+    examiner_->consider(trial);
     return trial;
 }
 

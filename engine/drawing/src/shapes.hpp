@@ -1,7 +1,6 @@
 #pragma once
 
 #include <any>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -19,19 +18,6 @@ struct search_setting {
     const fault_plan& plan;
     const explore_options& options;
     const schedule& undisturbed;  ///< the first trial: explore_options::base, if there is one
-};
-
-/// The seeds of a search. Each purpose has a series of its own, so the tenth trial of one shape
-/// does not depend on how many trials the other shapes have had.
-class seed_series {
-   public:
-    explicit seed_series(const explore_options&);
-
-    [[nodiscard]] std::uint64_t next_for(std::string_view purpose);
-
-   private:
-    std::uint64_t seed_;
-    std::map<std::uint64_t, std::uint64_t> counts_;  // by the digest of the purpose
 };
 
 struct drawn_trial {

@@ -52,9 +52,9 @@ class PartCase(ClusterCase):
                             "ready db: sleep 1", "workload: set",
                             "adapter: /usr/bin/python3 -S adapter.py", *lines)
 
-    def trials(self, *words, code=0):
+    def trials(self, *words):
         pathlib.Path("trials").unlink(missing_ok=True)
-        self.report("explore", *words, "--trial-log=trials", code=code)
+        self.report("explore", *words, "--trial-log=trials")
         return [json.loads(it) for it in pathlib.Path("trials").read_text().splitlines()]
 
 
@@ -290,19 +290,6 @@ class Switches(PartCase):
                     most = max(most, count)
             return most
         self.assertEqual([most_frozen(it) for it in (1, 2, "all")], [1, 2, 3])
-
-
-class Seeds(PartCase):
-    def test_an_open_bug_leaves_most_dense_trials_of_a_seed_as_they_were(self):
-        def faults(limit, code):
-            file = self.store(f"env LIMIT={limit}", "faults: kill pause freeze")
-            trials = self.trials(file, "--trials=15", "--keep-going", "--no-shrink",
-                                 "--without=sweep", "--without=pool", code=code)
-            return [[step["fault"] for step in it["schedule"]["steps"] if "fault" in step]
-                    for it in trials if it["shape"] == "dense"]
-        pairs = list(zip(faults(0, 0), faults(60, 1)))[4:]  # these are drawn before any report
-        self.assertGreater(len(pairs), 4)
-        self.assertGreater(sum(one == other for one, other in pairs), len(pairs) / 2)
 
 
 class Tolerance(PartCase):

@@ -339,32 +339,29 @@ std::optional<examined_schedule> with_examination(const search_setting& search,
 
 examiner::examiner(const search_setting& search)
     : search_(search),
-      seeds_(search.options),
+      random_(mix_bits(search.options.seed ^ name_hash("examinations"))),
       is_given_due_(fault_count(search.undisturbed) != 0 && search.options.examined_percent != 0) {}
 
 std::optional<drawn_trial> examiner::take_given() {
     if (!std::exchange(is_given_due_, false)) return std::nullopt;
-    random_source random(seeds_.next_for("examination"));
     auto examined =
-        with_examination(search_, search_.undisturbed, examination_order::disks_first, random);
+        with_examination(search_, search_.undisturbed, examination_order::disks_first, random_);
     if (!examined) return std::nullopt;
     return drawn_trial{.schedule = std::move(examined->schedule), .is_given = true};
 }
 
-void examiner::consider(drawn_trial& trial, std::string_view shape) {
+void examiner::consider(drawn_trial& trial) {
     // A restart also cures a server that is stuck, so some trials must end without one.
     constexpr std::uint64_t trials_percent_max = 50;
     constexpr std::uint64_t work_percent_max = 50;  // of all other work
     constexpr std::uint64_t whole = 100;
-    if (!search_.app.runs_programs) return;
-    random_source random(seeds_.next_for("examination of " + std::string(shape)));
-    if (!trial.is_examinable) return;
+    if (!search_.app.runs_programs || !trial.is_examinable) return;
     std::uint64_t percent = trials_percent_max;
     if (examined_.trials != 0)
         percent = std::min(percent, 1 + work_percent_max * (all_.work / all_.trials) /
                                             (examined_.work / examined_.trials));
     if (!search_.options.is_floor) percent = odds::examined_percent;
-    const auto [is_brief, order] = gen::sample(random.next(), [&] {
+    const auto [is_brief, order] = gen::sample(random_.next(), [&] {
         const bool is_whole =
             *gen::below(whole) < search_.options.examined_percent.value_or(percent);
         return std::pair(!is_whole, *gen::coin() ? examination_order::disks_first
@@ -373,7 +370,7 @@ void examiner::consider(drawn_trial& trial, std::string_view shape) {
     if (is_brief && (!trial.needs_restart || search_.options.examined_percent == 0)) return;
     const schedule input =
         trial.keeps_calls ? trial.schedule : with_evidence(search_, trial.schedule);
-    if (auto examined = with_examination(search_, input, order, random, is_brief)) {
+    if (auto examined = with_examination(search_, input, order, random_, is_brief)) {
         trial.is_altered = examined->prolongs_fault || input.steps != trial.schedule.steps;
         trial.schedule = std::move(examined->schedule);
     }

@@ -36,13 +36,13 @@ class examiner {
 
     /// The given schedule with an examination, once, if it has faults of its own.
     [[nodiscard]] std::optional<drawn_trial> take_given();
-    void consider(drawn_trial&, std::string_view shape);
+    void consider(drawn_trial&);
     void learn(const trial_report&);
     void report(explore_outcome&) const;
 
    private:
     search_setting search_;
-    seed_series seeds_;
+    random_source random_;
     bool is_given_due_;
     shape_counts examined_;  // with the work of the examinations alone
     shape_counts all_;       // with the rest of their own work

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <functional>
 
 #include <rapidcheck.h>
 
@@ -26,7 +25,6 @@
 #include "rounds.hpp"
 #include "search_gaps.hpp"
 #include "search_worlds.hpp"
-#include "steady_draws.hpp"
 #include "transition_sweep.hpp"
 #include "trial_pool.hpp"
 
@@ -61,9 +59,14 @@ struct trial_intent {
     std::optional<sweep_turn> turn{};
     std::optional<std::uint64_t> recalled{};
     std::optional<staged_transition> staged{};
-    std::uint64_t seed = 0;  ///< see known_trial
 };
 using shared_intent = std::shared_ptr<const trial_intent>;
+
+/// A search that continues others must not repeat their trials.
+std::uint64_t seed_of(const explore_options& options) {
+    const std::uint64_t earlier = options.memory ? options.memory->trials : 0;
+    return earlier == 0 ? options.seed : mix_bits(options.seed) ^ earlier;
+}
 
 /// The values of first_start_parameter that a search tries, the first one last.
 std::vector<std::string_view> first_starts_in(const search_space& space) {
@@ -81,7 +84,8 @@ bool has_met_site(const deviation& line, const schedule& trial, const trial_repo
 
 class default_search final : public shape_table {
    public:
-    explicit default_search(const search_setting& search) : space_(search) {
+    explicit default_search(const search_setting& search)
+        : space_(search), random_(seed_of(search.options)) {
         if (check_fault_kind(search.app, fault_kind::stall) &&
             stall_generator::applies_to(search.plan))
             stalls_.emplace(search.app, space_.user_lines.background(), search.plan);
@@ -107,13 +111,12 @@ class default_search final : public shape_table {
                                  odds::work_per_survey_work * space_.victims.size() * surveys.work))
             return std::nullopt;
         if (has_faults() && surveys.trials != 0 && space_.plan.allows(fault_kind::stall)) {
-            return draw_for("survey", [this] {
-                return trial_intent{.draft = dense_trial({.count = odds::rounds_min}, part::stalls),
-                                    .surveys_fault = true};
-            });
+            const auto draft = rc::gen::exec(
+                [this] { return dense_trial({.count = odds::rounds_min}, part::stalls); });
+            return completed({.draft = sample(draft), .surveys_fault = true});
         }
         const std::optional<schedule> survey =
-            gen::sample(seeds_.next_for("survey"), [this] { return stalls_->next_survey(); });
+            sample(rc::gen::exec([this] { return stalls_->next_survey(); }));
         return survey ? std::optional(completed({{space_, *survey}})) : std::nullopt;
     }
 
@@ -123,27 +126,25 @@ class default_search final : public shape_table {
         if (auto world = worlds_.take_ageing()) {
             trial_draft draft(space_, space_.user_lines.background());
             draft.world = std::move(*world);
-            drawn_trial trial = completed(
-                {.draft = std::move(draft), .is_ageing = true, .seed = seeds_.next_for("ageing")});
+            drawn_trial trial = completed({.draft = std::move(draft), .is_ageing = true});
             trial.shape = static_cast<std::size_t>(part::aged);
             trial.is_examinable = false;
             return trial;
         }
-        std::vector<candidate> parts;
+        std::vector<std::uint64_t> weights;
         for (std::size_t index = 0; index < part_names.size(); ++index) {
             const shape_counts& own = costs_.at(index);
             const std::uint64_t cost = 1 + (own.work + all_.work / all_.trials) / (own.trials + 1);
-            const std::uint64_t share =
-                space_.is_off(part_names.at(index)) ? 0 : share_of(static_cast<part>(index));
-            parts.push_back({index, share * (whole / cost)});
+            weights.push_back(space_.is_off(part_names.at(index))
+                                  ? 0
+                                  : share_of(static_cast<part>(index)) * (whole / cost));
         }
-        ++parts.front().weight;
+        ++weights.front();
         const bool has_failed = recall_ && !recall_->empty() && recall_->is_next_failure();
         const std::size_t chosen =
-            has_failed ? part_names.size() - 1
-                       : gen::sample(seeds_.next_for("part"), [&] { return *steady_index(parts); });
-        drawn_trial trial = draw_for(
-            part_names.at(chosen), [this, chosen] { return draw_part(static_cast<part>(chosen)); });
+            has_failed ? part_names.size() - 1 : sample(gen::weighted_index(weights));
+        drawn_trial trial = completed(
+            sample(rc::gen::exec([this, chosen] { return draw_part(static_cast<part>(chosen)); })));
         trial.shape = chosen;
         // A fault at a call has one turn, and a restart would end the wait that it has caused.
         // An earlier failure must run as it was.
@@ -259,12 +260,9 @@ class default_search final : public shape_table {
         }
     }
 
-    [[nodiscard]] drawn_trial draw_for(std::string_view purpose,
-                                       const std::function<trial_intent()>& draw) {
-        const std::uint64_t seed = seeds_.next_for(purpose);
-        trial_intent intent = gen::sample(seed, draw);
-        intent.seed = seed;
-        return completed(std::move(intent));
+    template <typename Value>
+    [[nodiscard]] Value sample(const rc::Gen<Value>& generator) {
+        return generator(random_.split(), rc::kNominalSize).value();
     }
 
     [[nodiscard]] static bool is_of(part sort, const drawn_trial& trial) {
@@ -502,8 +500,8 @@ class default_search final : public shape_table {
         next_measurement_ =
             std::max(next_measurement_, all_.work - std::min(all_.work, report.work)) +
             odds::work_per_read_site * report.tally.timeline.site_times.size();
-        const auto origin = std::make_shared<known_trial>(
-            known_trial{draft, measured(trial.schedule, report), intent.seed});
+        const auto origin =
+            std::make_shared<known_trial>(known_trial{draft, measured(trial.schedule, report)});
         // No trial that builds on it may overlap more commands than are known to be safe.
         origin->draft.clients = std::min(draft.clients, overlap_.safe_clients());
         origin->draft.learn_times(origin->measured);
@@ -520,7 +518,7 @@ class default_search final : public shape_table {
     }
 
     search_space space_;
-    seed_series seeds_{space_.options};
+    rc::Random random_;
     actor_sites actor_sites_;
     fault_points points_{space_};
     trial_pool pool_;

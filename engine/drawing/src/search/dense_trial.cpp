@@ -7,7 +7,6 @@
 #include <partita/faults/kind.hpp>
 
 #include "site_noise.hpp"
-#include "steady_draws.hpp"
 
 namespace partita::detail {
 
@@ -46,13 +45,12 @@ trial_draft draw_dense_trial(const search_space& space, const search_worlds& wor
     const bool is_noise_first = space.plan.tolerance < space.nodes.size() && *gen::coin();
     const bool has_noise = options.has_noise && !space.is_off("noise");
     const bool is_heavy = has_noise && !draft.odds->has_ambushes && draft.odds->outages.empty();
-    const auto add_heavy = [&] { space.noise->add_heavy(draft); };
-    if (is_heavy && is_noise_first) draw_apart(add_heavy);
-    draw_apart([&] { add_rounds(space, draft, rounds); });
-    if (is_heavy && !is_noise_first) draw_apart(add_heavy);
-    if (has_noise) draw_apart([&] { space.noise->add_light(draft); });
+    if (is_heavy && is_noise_first) space.noise->add_heavy(draft);
+    add_rounds(space, draft, rounds);
+    if (is_heavy && !is_noise_first) space.noise->add_heavy(draft);
+    if (has_noise) space.noise->add_light(draft);
     // A fault that lasts for the whole trial may hide all others.
-    if (*gen::seldom()) draw_apart([&] { add_lasting_fault(space, draft); });
+    if (*gen::seldom()) add_lasting_fault(space, draft);
     if (!overlap.allows_faults(draft.clients)) {
         (void)draft.take_faults();
         draft.noise.clear();

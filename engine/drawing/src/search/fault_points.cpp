@@ -9,7 +9,6 @@
 
 #include "odds.hpp"
 #include "rounds.hpp"
-#include "steady_draws.hpp"
 
 namespace partita::detail {
 
@@ -132,8 +131,8 @@ void fault_points::add_points(known_class& sites, const known_trial& trial, cons
         std::uint64_t& family = family_sizes_[form.name + family_of(name)];
         ++family;
         points_.push_back({&sites, &form,
-                           form.weight_at(place) * (is_main ? odds::main_file_weight : 1), &family,
-                           name_hash(form.name + std::string(name.sort) + title)});
+                           form.weight_at(place) * (is_main ? odds::main_file_weight : 1),
+                           &family});
     }
 }
 
@@ -199,29 +198,27 @@ rc::Gen<std::size_t> fault_points::due_point(bool in_first_start) const {
         std::map<std::string_view, std::uint64_t> form_turns;
         for (std::size_t id = 0; is_even && id < points_.size(); ++id)
             form_turns[points_[id].form->name] += inventory.turns_of(id);
-        std::vector<candidate> due(points_.size());
+        std::vector<std::uint64_t> weights(points_.size());
         for (std::size_t id = 0; id < points_.size(); ++id) {
             const point& each = points_[id];
             if ((each.sites->phase < phase::work) != in_first_start) continue;
             const std::uint64_t turns = inventory.turns_of(id) + (inventory.is_tried(id) ? 2 : 1);
-            due[id].name = each.name;
-            due[id].weight =
-                1 + (is_even ? whole / turns / turns / (1 + form_turns[each.form->name])
-                             : whole * each.weight / *each.family_size) /
-                        turns / turns;
+            weights[id] = 1 + (is_even ? whole / turns / turns / (1 + form_turns[each.form->name])
+                                       : whole * each.weight / *each.family_size) /
+                                  turns / turns;
         }
-        return steady_index(std::move(due));
+        return gen::weighted_index(std::move(weights));
     });
 }
 
 rc::Gen<std::optional<trial_draft>> fault_points::trial_at(std::size_t id) const {
     return rc::gen::exec([this, id]() -> std::optional<trial_draft> {
         const point& aim = points_[id];
-        std::vector<candidate> trials;
-        for (const occurrences& each : aim.sites->origins)
-            trials.push_back({each.trial->seed, weight_after(each.earlier_rounds)});
-        const occurrences& origin = aim.sites->origins[*steady_index(std::move(trials))];
         std::vector<std::uint64_t> weights;
+        for (const occurrences& each : aim.sites->origins)
+            weights.push_back(weight_after(each.earlier_rounds));
+        const occurrences& origin =
+            aim.sites->origins[*gen::weighted_index(std::exchange(weights, {}))];
         for (const moment* const each : origin.places)
             weights.push_back(weight_after(rounds_before(*origin.trial, *each)));
         const moment& place = *origin.places[*gen::weighted_index(std::move(weights))];

@@ -63,7 +63,6 @@ class fault_points {
         const fault_form* form;
         std::uint64_t weight;  ///< which its family shares
         const std::uint64_t* family_size;
-        std::uint64_t name;  ///< a digest
     };
     using class_key = std::pair<std::uint64_t, phase>;
 

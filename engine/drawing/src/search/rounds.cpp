@@ -6,7 +6,6 @@
 
 #include "round_work.hpp"
 #include "site_noise.hpp"
-#include "steady_draws.hpp"
 
 namespace partita::detail {
 namespace {
@@ -35,10 +34,19 @@ class round_writer {
         add_calm_rounds(last_.calm_count);
         for (std::int64_t left = std::max(last_.count, std::ssize(changes));
              left > 0 && (!changes.empty() || !has_outlasted_work()); --left) {
-            draw_apart([&] { add_round(left, changes); });
+            work_.begin_round();
+            if (!changes.empty() &&
+                *gen::one_in(std::max<std::int64_t>(left / std::ssize(changes), 1)) &&
+                add_change(changes.back())) {
+                changes.pop_back();
+            } else if (!odds_.outages.empty() && !last_.long_time) {
+                add_swap();
+            } else if (last_.long_time || !odds_.has_ambushes || *gen::seldom() || !add_ambush()) {
+                add_fault(left == 1);
+            }
             is_first_ = false;
             if (left > 1 && odds_.rounds_per_verify != 0 && *gen::one_in(odds_.rounds_per_verify))
-                draw_apart([this] { add_verify(); });
+                add_verify();
         }
         draft_.work.length =
             std::max(draft_.work.length, std::max(last_.end, draft_.end_of_faults()) + any_time());
@@ -49,20 +57,6 @@ class round_writer {
     [[nodiscard]] duration any_time() const { return *gen::magnitude(1ms, odds_.scale); }
     [[nodiscard]] duration rest_time() const { return *gen::between(odds_.scale / 2, odds_.scale); }
     void add_work() { work_.add_around(last_.begin, last_.end, last_.victim); }
-
-    /// `left` includes this round. It may take the last of the changes.
-    void add_round(std::int64_t left, std::vector<command>& changes) {
-        work_.begin_round();
-        if (!changes.empty() &&
-            *gen::one_in(std::max<std::int64_t>(left / std::ssize(changes), 1)) &&
-            add_change(changes.back())) {
-            changes.pop_back();
-        } else if (!odds_.outages.empty() && !last_.long_time) {
-            add_swap();
-        } else if (last_.long_time || !odds_.has_ambushes || *gen::seldom() || !add_ambush()) {
-            add_fault(left == 1);
-        }
-    }
 
     /// Returns a time at which the system should work again, if it can from that time on.
     duration after_rest(duration time) {
@@ -152,8 +146,8 @@ class round_writer {
     }
 
     bool lay_ambush(node_id node, time_window window, site_choice sites = site_choice::any) {
-        const std::optional<drafted_fault> fault = gen::sample(
-            *gen::seed(), [&] { return space_.noise->ambush(draft_, node, window, sites); });
+        const std::optional<drafted_fault> fault =
+            space_.noise->ambush(draft_, node, window, sites);
         return fault && draft_.add(*fault);
     }
 

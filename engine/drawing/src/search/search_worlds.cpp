@@ -4,24 +4,12 @@
 
 #include <engine/editing/schedule_parts.hpp>
 
-#include "steady_draws.hpp"
-
 namespace partita::detail {
 
 namespace {
 
 /// The first ageing has only these, to show what a minute costs.
 constexpr std::uint64_t gauged_minutes = 2;
-
-bool has_late_seed(const search_space& space) {
-    return space.app.prologue && space.is_free(late_seed_parameter);
-}
-
-/// Call within rc::gen::exec.
-std::string draw_seed() {
-    constexpr std::int64_t seeds = 1'000'000;
-    return std::to_string(*gen::between(1, seeds));
-}
 
 }  // namespace
 
@@ -36,11 +24,7 @@ search_worlds::search_worlds(const search_space& space)
 void search_worlds::learn(const trial_report& report) {
     const std::uint64_t work = 1 + report.work - report.tally.setup_work;
     if (!setup_work_) setup_work_ = report.tally.setup_work;
-    ++trials_;
     work_ += work;
-    // The worlds come in the same order, whichever trials have paid for them.
-    if (!is_boot_free() && boots_ * *setup_work_ * odds::work_per_boot_work <= work_)
-        note(gen::sample(seeds_.next_for("world"), [this] { return draw_new(); }));
     if (report.verdict != verdict::holds || report.tally.setup_work > 2 * *setup_work_) return;
     std::uint64_t calls = 1;
     for (const function_outcomes& each : report.tally.operations) calls += each.ok;
@@ -64,39 +48,26 @@ std::uint64_t search_worlds::weight_of(const application_reference& world) const
            });
 }
 
-bool search_worlds::is_boot_free() const {
-    return boots_ <= space_.app.varied_values.size() ||
-           trials_ * setup_work_.value_or(0) * odds::work_per_boot_work <= work_;
-}
-
-application_reference search_worlds::draw_new() const {
-    application_reference world = usual_;
-    if (!has_late_seed(space_)) world.parameters.emplace("seed", draw_seed());
-    if (*gen::coin()) world.parameters.emplace("latency", jittering_latency);
-    // The other values are declared because they reach more code.
-    for (const auto& [name, values] : space_.app.varied_values) {
-        if ((boots_ == 0 && setup_work_ != 0) || !*gen::one_in(2 * std::ssize(values) + 1))
-            world.parameters.emplace(name, gen::pick(values));
-    }
-    return world;
-}
-
 rc::Gen<application_reference> search_worlds::any(bool is_aged) const {
     return rc::gen::exec([this, is_aged] {
-        const std::string late_seed = draw_seed();
-        application_reference world;
-        if (is_aged) {
-            world = aged_.value();
-        } else if (is_boot_free()) {
-            world = draw_new();
-        } else {
-            std::vector<candidate> worlds;
-            worlds.reserve(booted_.size());
-            std::uint64_t number = boots_ + 1 - booted_.size();
-            for (const auto& each : booted_) worlds.push_back({number++, weight_of(each)});
-            world = booted_[*steady_index(std::move(worlds))];
+        constexpr std::int64_t seeds = 1'000'000;
+        const bool has_late_seed = space_.app.prologue && space_.is_free(late_seed_parameter);
+        application_reference world =
+            is_aged ? aged_.value()
+                    : gen::pick(booted_, [this](const auto& it) { return weight_of(it); });
+        const std::string seed = std::to_string(*gen::between(1, seeds));
+        if (!is_aged && (boots_ <= space_.app.varied_values.size() ||
+                         boots_ * setup_work_.value_or(0) * odds::work_per_boot_work <= work_)) {
+            world = usual_;
+            // The other values are declared because they reach more code.
+            for (const auto& [name, values] : space_.app.varied_values) {
+                if ((boots_ == 0 && setup_work_ != 0) || !*gen::one_in(2 * std::ssize(values) + 1))
+                    world.parameters.emplace(name, gen::pick(values));
+            }
+            if (!has_late_seed) world.parameters.emplace("seed", seed);
+            if (*gen::coin()) world.parameters.emplace("latency", jittering_latency);
         }
-        if (has_late_seed(space_)) world.parameters.emplace(late_seed_parameter, late_seed);
+        if (has_late_seed) world.parameters.emplace(late_seed_parameter, seed);
         return world;
     });
 }

@@ -14,7 +14,7 @@ class search_worlds {
     /// The space must outlive this.
     explicit search_worlds(const search_space&);
 
-    /// Call for each trial. Its work may pay for another world.
+    /// Call for each trial.
     void learn(const trial_report&);
     /// Call for the world of each dense trial that is drawn.
     void note(application_reference);
@@ -31,19 +31,13 @@ class search_worlds {
     void report(explore_outcome&) const;
 
    private:
-    /// Call within rc::gen::exec.
-    [[nodiscard]] application_reference draw_new() const;
-    /// Whether each trial may have a world of its own: at first, and if set-ups are cheap.
-    [[nodiscard]] bool is_boot_free() const;
     [[nodiscard]] std::uint64_t weight_of(const application_reference&) const;
     [[nodiscard]] bool can_age() const;
 
     const search_space& space_;
-    seed_series seeds_{space_.options};
     application_reference usual_;
-    std::vector<application_reference> booted_;  // or paid for
+    std::vector<application_reference> booted_;
     std::uint64_t boots_ = 0;
-    std::uint64_t trials_ = 0;
     std::optional<std::uint64_t> setup_work_;   // of the first trial
     std::uint64_t work_ = 0;                    // without set-ups
     std::uint64_t work_per_call_ = UINT64_MAX;  // the least that any trial has shown

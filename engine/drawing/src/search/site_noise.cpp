@@ -8,8 +8,6 @@
 #include <partita/faults/kind.hpp>
 #include <partita/text/duration.hpp>
 
-#include "steady_draws.hpp"
-
 namespace partita::detail {
 namespace {
 
@@ -80,18 +78,17 @@ site_noise::series* site_noise::series_of(const site_class& name, const moment& 
     for (std::size_t index = 0; index < space_.forms.size(); ++index) {
         const fault_form& form = space_.forms[index];
         if (!form.suits(place) || !type.forms.insert(index).second) continue;
-        const std::uint64_t digest = name_hash(family_of(name)) + index;
         if (is_light(form) && (!form.actions.empty() || form.kind == fault_kind::segmentation)) {
-            light_[index].push_back({&type, &form, digest});
+            light_[index].push_back({&type, &form});
         } else if (form.interrupts() || !form.actions.empty()) {
             const bool is_main = trials_ == 1 && is_at_disk(place);
-            heavy_.push_back({&type, &form, digest,
-                              form.weight_at(place) * (is_main ? odds::main_file_weight : 1)});
+            heavy_.push_back(
+                {&type, &form, form.weight_at(place) * (is_main ? odds::main_file_weight : 1)});
         }
     }
-    const std::string stem(place.site.parts().stem());
     series& sites =
-        type.stems.try_emplace(stem, series{place, !name.alias.empty(), name_hash(stem)})
+        type.stems
+            .try_emplace(std::string(place.site.parts().stem()), series{place, !name.alias.empty()})
             .first->second;
     sites.sample.unsynced_writes = std::max(sites.sample.unsynced_writes, place.unsynced_writes);
     return &sites;
@@ -100,8 +97,8 @@ site_noise::series* site_noise::series_of(const site_class& name, const moment& 
 rc::Gen<std::size_t> site_noise::any_source(site_choice choice, const fault_form* form) const {
     constexpr std::uint64_t whole = 1 << 20;
     if (choice == site_choice::one_update) choice = site_choice::disk;
-    std::vector<candidate> sources;
-    sources.reserve(heavy_.size());
+    std::vector<std::uint64_t> weights;
+    weights.reserve(heavy_.size());
     for (const source& each : heavy_) {
         // A type that no ambush can reach would otherwise get all of them in the end.
         const std::uint64_t hits = std::min<std::uint64_t>(each.hits, 2 * odds::hits_per_halving);
@@ -109,9 +106,9 @@ rc::Gen<std::size_t> site_noise::any_source(site_choice choice, const fault_form
         if (choice == site_choice::messages && each.form->ends_suddenly())
             weight *= odds::loss_weight;
         if (choice != site_choice::any && choice != each.type->sort) weight = each.weight;
-        sources.push_back({each.name, form != nullptr && each.form != form ? 0 : weight});
+        weights.push_back(form != nullptr && each.form != form ? 0 : weight);
     }
-    return steady_index(std::move(sources));
+    return gen::weighted_index(std::move(weights));
 }
 
 void site_noise::learn(const known_trial& trial) {
@@ -219,36 +216,8 @@ std::optional<drafted_fault> site_noise::ambush(const trial_draft& draft, node_i
     return fault;
 }
 
-void site_noise::add_light_at(const source& place, trial_draft& draft, const ordinals& counts,
-                              bool has_own_sites) const {
-    const fault_kind kind = place.form->kind;
-    const bool is_plain = draft.odds->has_plain_noise;
-    const std::int64_t sites_per_fault =
-        has_own_sites && *gen::coin()
-            ? *gen::between(1, 2)
-            : *gen::magnitude(2, is_plain ? 2 : odds::sites_per_noise_max);
-    const std::uint64_t seed = *gen::seed();
-    for (const auto& [stem, each] : place.type->stems) {
-        const std::uint64_t own_seed = mix_bits(seed ^ each.name);
-        std::optional<drafted_fault> fault;
-        const auto first = static_cast<std::int64_t>(counts.of(each));
-        // Such noise causes further messages.
-        const std::int64_t count = each.count_in(draft) + (is_plain ? odds::rounds_min : 0);
-        for (auto left = std::min(count, odds::noise_ordinals_max); left > 0; --left) {
-            random_source random(own_seed + static_cast<std::uint64_t>(left));
-            if (!random.chance(1, sites_per_fault)) continue;
-            if (!fault && !(fault = fault_in(each, *place.form, draft))) break;
-            set_ordinal(std::get<deviation>(fault->line), first + left);
-            if (is_plain && !space_.has_sizes(kind)) vary_delay(*fault, draft.odds->scale, random);
-            draft.add_light(*fault);
-            if (kind == fault_kind::choice) fault.reset();
-        }
-    }
-}
-
 void site_noise::add_light(trial_draft& draft, std::span<const moment> earlier) const {
     const ordinals counts(earlier);
-    const std::uint64_t seed = *gen::seed();
     for (const auto& [index, sources] : light_) {
         const fault_kind kind = space_.forms[index].kind;
         // Few programs mind these, so they wait until the usual faults have had their turn.
@@ -260,14 +229,31 @@ void site_noise::add_light(trial_draft& draft, std::span<const moment> earlier) 
             has_own_sites || kind == fault_kind::omission ||
             kind == (space_.plan.allows(fault_kind::reordering) ? fault_kind::reordering
                                                                 : fault_kind::delay);
-        const bool is_unusual_trial =
-            !draft.odds->has_plain_noise &&
-            random_source(mix_bits(seed + index)).chance(1, odds::trials_per_unusual_noise);
-        if (is_usual == is_unusual_trial) continue;
-        for (const source& each : sources) {
-            random_source random(mix_bits(seed ^ each.name));
-            if (random.chance(1, 2)) continue;
-            draw_with(random.next(), [&] { add_light_at(each, draft, counts, has_own_sites); });
+        const bool is_plain = draft.odds->has_plain_noise;
+        if (is_plain ? !is_usual : *gen::one_in(odds::trials_per_unusual_noise) == is_usual)
+            continue;
+        random_source random(*gen::seed());
+        for (const auto& [type, form, weight, hits] : sources) {
+            if (*gen::coin()) continue;
+            const std::int64_t sites_per_fault =
+                has_own_sites && *gen::coin()
+                    ? *gen::between(1, 2)
+                    : *gen::magnitude(2, is_plain ? 2 : odds::sites_per_noise_max);
+            for (const auto& [stem, each] : type->stems) {
+                std::optional<drafted_fault> fault;
+                const auto first = static_cast<std::int64_t>(counts.of(each));
+                // Such noise causes further messages.
+                const std::int64_t count = each.count_in(draft) + (is_plain ? odds::rounds_min : 0);
+                for (auto left = std::min(count, odds::noise_ordinals_max); left > 0; --left) {
+                    if (!random.chance(1, sites_per_fault)) continue;
+                    if (!fault && !(fault = fault_in(each, *form, draft))) break;
+                    set_ordinal(std::get<deviation>(fault->line), first + left);
+                    if (is_plain && !space_.has_sizes(kind))
+                        vary_delay(*fault, draft.odds->scale, random);
+                    draft.add_light(*fault);
+                    if (kind == fault_kind::choice) fault.reset();
+                }
+            }
         }
     }
 }
@@ -278,11 +264,11 @@ void site_noise::add_heavy(trial_draft& draft, std::span<const moment> earlier) 
     const rc::Gen<std::size_t> sources = any_source();
     const std::int64_t total = earlier.empty() ? rounds_of(draft) : odds::rounds_min;
     for (std::int64_t left = *gen::between(1, total); left > 0;) {
-        const source& place = heavy_[*sources];
+        const auto& [type, form, weight, hits] = heavy_[*sources];
         for (auto repeats = *gen::magnitude(1, odds::noise_repeats_max); repeats > 0;
              --repeats, --left) {
-            const series& each = gen::pick(place.type->stems).second;
-            std::optional<drafted_fault> fault = fault_in(each, *place.form, draft);
+            const series& each = gen::pick(type->stems).second;
+            std::optional<drafted_fault> fault = fault_in(each, *form, draft);
             if (!fault) continue;
             fault->details.clear();
             const auto first = static_cast<std::int64_t>(counts.of(each));

@@ -44,7 +44,6 @@ class site_noise {
     struct series {
         moment sample;
         bool has_alias = false;
-        std::uint64_t name = 0;  ///< a digest of their stem
         // Totals of the trials that have had such a site.
         std::int64_t sites = 0;
         std::int64_t rounds = 0;
@@ -62,7 +61,6 @@ class site_noise {
     struct source {
         const site_type* type;
         const fault_form* form;
-        std::uint64_t name;  ///< a digest of both
         std::uint64_t weight = 1;
         std::uint64_t hits = 0;  ///< of ambushes
     };
@@ -71,8 +69,6 @@ class site_noise {
     /// Of `heavy_`. With a form, the others get 0.
     [[nodiscard]] rc::Gen<std::size_t> any_source(site_choice = site_choice::any,
                                                   const fault_form* = nullptr) const;
-    /// Call within rc::gen::exec.
-    void add_light_at(const source&, trial_draft&, const ordinals&, bool has_own_sites) const;
     [[nodiscard]] series* series_of(const site_class&, const moment&);
     [[nodiscard]] std::optional<drafted_fault> fault_in(const series&, const fault_form&,
                                                         const trial_draft&) const;

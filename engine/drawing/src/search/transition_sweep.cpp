@@ -11,7 +11,6 @@
 #include "fault_points.hpp"
 #include "round_work.hpp"
 #include "rounds.hpp"
-#include "steady_draws.hpp"
 
 namespace partita::detail {
 namespace {
@@ -262,14 +261,9 @@ std::optional<transition_sweep::turn> transition_sweep::take_turn(
         return next;
     }
     while (!targets_.empty()) {
-        std::vector<candidate> aims;
-        aims.reserve(targets_.size());
-        for (const target& each : targets_) {
-            const std::uint64_t name =
-                name_hash(each.place->site.text(), name_hash(each.form->name));
-            aims.push_back({name ^ each.origin->seed, each.weight});
-        }
-        std::swap(targets_[*steady_index(std::move(aims))], targets_.back());
+        std::vector<std::uint64_t> weights;
+        std::ranges::transform(targets_, std::back_inserter(weights), &target::weight);
+        std::swap(targets_[*gen::weighted_index(std::move(weights))], targets_.back());
         std::optional<trial_draft> draft = trial_at(targets_.back());
         targets_.pop_back();
         if (draft) return turn{std::move(*draft)};

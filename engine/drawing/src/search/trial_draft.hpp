@@ -105,7 +105,6 @@ class trial_draft {
 struct known_trial {
     trial_draft draft;
     measured_trial measured;
-    std::uint64_t seed = 0;  ///< with which it was drawn, and so its name in other searches
 
     /// How far the trial has come by then: first in replies to clients, and then in sites.
     [[nodiscard]] std::pair<std::ptrdiff_t, std::ptrdiff_t> progress_at(duration) const;

@@ -5,7 +5,6 @@
 
 #include "odds.hpp"
 #include "rounds.hpp"
-#include "steady_draws.hpp"
 
 namespace partita::detail {
 
@@ -179,10 +178,10 @@ bool trial_pool::has_few_fresh_entries() const {
 }
 
 rc::Gen<std::size_t> trial_pool::due_entry() const {
-    std::vector<candidate> signs;
-    signs.reserve(entries.size());
-    for (const entry& each : entries) signs.push_back({each.sign.digest, weight_of(each)});
-    return steady_index(std::move(signs));
+    std::vector<std::uint64_t> weights;
+    weights.reserve(entries.size());
+    for (const entry& each : entries) weights.push_back(weight_of(each));
+    return gen::weighted_index(std::move(weights));
 }
 
 rc::Gen<trial_draft> mutation_of(const search_space& space, const fault_points& points,
