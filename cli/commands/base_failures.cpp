@@ -146,11 +146,6 @@ class base_checkout final : public base_build {
         return old->has_met_all ? likeness::words : likeness::symptom;
     }
 
-    [[nodiscard]] std::optional<std::vector<timed_site>> sites_of(
-        const schedule& input) const override {
-        return ask_base(sites_in, input);
-    }
-
     [[nodiscard]] bool holds_only_there(const application& app,
                                         const schedule& input) const override {
         using clock = std::chrono::steady_clock;
@@ -289,26 +284,19 @@ class base_checkout final : public base_build {
                          {arguments, search_path_in_base(paths_), options_.isolation.deadline});
     }
 
-    /// Nothing unless the base can run the schedule as it is. `ask` is run_in() or sites_in().
-    template <typename Answer>
-    [[nodiscard]] std::optional<Answer> ask_base(
-        std::optional<Answer> (&ask)(std::vector<std::string>, const std::string&,
-                                     const other_options&),
-        const schedule& input) const try {
+    /// Nothing unless the base can run the schedule as it is.
+    [[nodiscard]] std::optional<other_trial> run(const schedule& input) const try {
         stored_schedule plain;
         plain.schedule = input;
         plain.text = masked(to_text(input));
         const std::vector<std::string> command = command_for_base(invocation_, {plain}, paths_);
         const std::string text = as_input_of_base(invocation_, plain, paths_).text;
         const working_directory in_base(directory());
-        return ask(command, text,
-                   {options_.arguments, search_path_in_base(paths_), options_.isolation.deadline});
+        return run_in(
+            command, text,
+            {options_.arguments, search_path_in_base(paths_), options_.isolation.deadline});
     } catch (const failure&) {
         return std::nullopt;
-    }
-
-    [[nodiscard]] std::optional<other_trial> run(const schedule& input) const {
-        return ask_base(run_in, input);
     }
 
     [[nodiscard]] bool holds(const schedule& input) const {

@@ -1,7 +1,5 @@
 #include <partita/text/duration.hpp>
-#include <partita/text/legible.hpp>
 #include <partita/trials/scenario.hpp>
-#include <partita/trials/timed_sites.hpp>
 
 #include <cli/command_line/debugging.hpp>
 #include <cli/command_line/run_wrapper.hpp>
@@ -28,7 +26,6 @@ struct run_arguments {
     bool rewrite = false;
     debug_options debug;
     bool twice = false;
-    bool lists_sites = false;
     std::optional<std::string> html;
     bool json = false;
     std::shared_ptr<run_wrapper> wrapper;  ///< may be null
@@ -94,12 +91,6 @@ std::optional<outcome> run_without_trace(const subject& target,
 outcome trial_of(const subject& target, const run_arguments& args) {
     if (args.debug.runs_here()) return run_here(target.app, target.base, args.debug);
     const isolation_options isolation = isolation_of(args.workers);
-    if (args.lists_sites) {
-        outcome result;
-        static_cast<trial_report&>(result) =
-            process_runner(target.app, {}, isolation).run_one({&target.base, {}, wanted::tally});
-        return result;
-    }
     std::optional<outcome> untraced;
     const bool prints_notes = !target.app.told.empty();  // notes need the trace
     if (!target.story && !args.debug.trace && !args.debug.all && !prints_notes)
@@ -111,7 +102,7 @@ run_wrapper::wrapped_outcome wrapped_trial_of(const subject& target, const run_a
     const auto trial = [&] { return trial_of(target, args); };
     auto done = args.wrapper ? args.wrapper->run(target, trial, args.json)
                              : run_wrapper::wrapped_outcome{trial()};
-    if (done.is_halted || args.debug.runs_here() || args.lists_sites) return done;
+    if (done.is_halted || args.debug.runs_here()) return done;
     process_runner trials(target.app, {}, isolation_of(args.workers));
     value_or_throw(check_message_types(target.app, target.base, done.result, trials));
     return done;
@@ -167,34 +158,6 @@ int rewrite(const scenario& story, const outcome& result, const std::optional<no
     return exit_code::holds;
 }
 
-struct site_report {
-    std::string site;
-    duration time_ns;
-};
-PARTITA_PARTIAL_MESSAGE(site_report, site, time_ns)
-
-struct sites_report {
-    partita::verdict verdict;
-    std::vector<site_report> sites{};
-};
-PARTITA_PARTIAL_MESSAGE(sites_report, verdict, sites)
-
-int report_sites(const subject& target, const trial_report& trial, const run_arguments& args) {
-    if (args.wrapper) args.wrapper->deliver_files(target);
-    sites_report report{trial.verdict};
-    for (timed_site& each : timed_sites_of(trial)) {
-        if (each.time >= duration{0}) report.sites.push_back({std::move(each.site), each.time});
-    }
-    if (args.json) {
-        print_json(report);
-    } else {
-        for (const site_report& each : report.sites)
-            print(to_text(each.time_ns) + "  " + legible(each.site) + "\n");
-        print("verdict: " + std::string(to_text(report.verdict)) + "\n");
-    }
-    return exit_code_of(report.verdict);
-}
-
 why_subject why_subject_of(const session& invocation, const subject& target,
                            const run_arguments& args) {
     why_subject trial{target.app, target.base, isolation_of(args.workers)};
@@ -208,14 +171,10 @@ why_subject why_subject_of(const session& invocation, const subject& target,
 
 int run_command(const session& invocation, const run_arguments& args) {
     const subject target = subject_of(invocation, args.trial);
-    if (args.lists_sites && (args.rewrite || args.twice || args.html || args.debug.trace ||
-                             args.debug.all || args.debug.runs_here()))
-        throw failure("--sites: expected no option that shows or repeats the trial");
     const bool compares = target.has_expectations();
     const auto [result, is_halted] = wrapped_trial_of(target, args);
     if (is_halted) return report_halted(target, result, args);
     refuse_bad_input(result);
-    if (args.lists_sites) return report_sites(target, result, args);
     assertion_counts assertions;
     count_assertions(assertions, result);
     if (result.verdict == verdict::holds) check_selected_assertion(target.app, assertions);
@@ -276,8 +235,6 @@ void add_run(declaration& parser, session& invocation, run_wrapper_maker make_wr
                    args.rewrite);
     declare(command, args.debug);
     command.toggle("--twice", "Run twice and compare; exit 3 if the runs differ", args.twice);
-    command.toggle("--sites", "Print only the verdict, and the sites that the trial meets",
-                   args.lists_sites);
     declare_html(command, args.html);
     command.toggle("--json", "Print JSON", args.json);
 }

@@ -97,23 +97,16 @@ std::string output_of(std::vector<std::string> words, const other_options& optio
     return text.substr(text.find('\n') + 1);
 }
 
-/// Adds a file with the schedule's text to the command, and reads the JSON that it prints.
-auto answer_for(std::vector<std::string> command, const std::string& text,
-                const other_options& options, const auto& read) {
-    const temporary_directory scratch;
-    const std::string file = scratch.path() / "trial.schedule";
-    write_file(file, text);
-    command.insert(command.end(), {"--json", file});
-    auto answer = read_json(output_of(std::move(command), options, "/dev/null"), file, {}, read);
-    return answer ? std::optional(std::move(*answer)) : std::nullopt;
-}
-
 }  // namespace
 
 std::optional<other_trial> run_in(std::vector<std::string> command, const std::string& text,
                                   const other_options& options) {
-    command.emplace_back("run");
-    return answer_for(std::move(command), text, options, [](const json_reader& it) {
+    const temporary_directory scratch;
+    const std::string file = scratch.path() / "trial.schedule";
+    write_file(file, text);
+    command.insert(command.end(), {"run", "--json", file});
+    const std::string output = output_of(std::move(command), options, "/dev/null");
+    const auto answer = read_json(output, file, {}, [](const json_reader& it) {
         other_trial trial{.verdict = verdict_in(it["verdict"]),
                           .violation = violation_in(it["violation"]),
                           .trace_hash = it["trace_hash"].text(),
@@ -121,18 +114,7 @@ std::optional<other_trial> run_in(std::vector<std::string> command, const std::s
         if (trial.violation) trial.violation->identity = identity_in(it["violation"]);
         return trial;
     });
-}
-
-std::optional<std::vector<timed_site>> sites_in(std::vector<std::string> command,
-                                                const std::string& text,
-                                                const other_options& options) {
-    command.insert(command.end(), {"run", "--sites"});
-    return answer_for(std::move(command), text, options, [](const json_reader& it) {
-        std::vector<timed_site> sites;
-        for (const json_reader& each : it["sites"].items())
-            sites.push_back({each["site"].text(), duration(each["time_ns"].count())});
-        return sites;
-    });
+    return answer ? std::optional(*answer) : std::nullopt;
 }
 
 std::vector<replayed> replay_in(const session& invocation, const std::vector<std::string>& command,

@@ -6,7 +6,6 @@
 
 #include <cli/report/session.hpp>
 #include <engine/replaying/replaying.hpp>
-#include <partita/trials/timed_sites.hpp>
 
 namespace partita::cli {
 
@@ -36,10 +35,5 @@ struct other_trial {
 [[nodiscard]] std::optional<other_trial> run_in(std::vector<std::string> command,
                                                 const std::string& text,
                                                 const other_options& options);
-
-/// The same for `run --sites`.
-[[nodiscard]] std::optional<std::vector<timed_site>> sites_in(std::vector<std::string> command,
-                                                              const std::string& text,
-                                                              const other_options& options);
 
 }  // namespace partita::cli

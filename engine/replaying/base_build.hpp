@@ -4,7 +4,6 @@
 #include <engine/replaying/search_origin.hpp>
 #include <engine/replaying/subject.hpp>
 #include <partita/schedules/trial.hpp>
-#include <partita/trials/timed_sites.hpp>
 
 namespace partita::engine {
 
@@ -26,9 +25,6 @@ class base_build {
 
     /// Takes one trial. Without a violation, only the trace can be alike.
     [[nodiscard]] virtual likeness likeness_of(const schedule&, const trial_report&) const = 0;
-    /// Takes one trial. Nothing if the base cannot run the schedule.
-    [[nodiscard]] virtual std::optional<std::vector<timed_site>> sites_of(
-        const schedule&) const = 0;
     /// For a trial that was inconclusive here: whether it holds there with all its faults, and
     /// does not hold here either when it gets much more time than it took there.
     [[nodiscard]] virtual bool holds_only_there(const application&, const schedule&) const = 0;

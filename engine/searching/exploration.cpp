@@ -23,13 +23,6 @@ void add_outcome(search_result& result, const explore_outcome& outcome) {
     result.facts.inconclusive = outcome.inconclusive;
 }
 
-/// After a signal, the search must still count the trial that it has compared.
-std::optional<std::vector<timed_site>> sites_in(const base_build& base, const schedule& input) try {
-    return base.sites_of(input);
-} catch (const interrupted&) {
-    return std::nullopt;
-}
-
 class random_trials final : public trial_source {
    public:
     explicit random_trials(const random_options& options) : options_(options) {}
@@ -41,10 +34,6 @@ class random_trials final : public trial_source {
         draws.has_usual_workload = target.has_usual_workload;
         if (loop.request.budget) draws.is_over = [&loop] { return loop.is_out_of_time(); };
         if (options_.on_checkpoint) ask_for_checkpoints(loop, draws);
-        // The trials of actors are too short to pay for a start of the base.
-        if (const base_build* const base = loop.request.base;
-            base && !target.app.host_names.empty())
-            draws.sites_in_base = [base](const schedule& it) { return sites_in(*base, it); };
         loop.workers().set_deadline(loop.deadline_of_trials());
         outcome = explore_in(loop, target.base.application, draws);
         if (outcome.interrupted) note_interruption(loop);

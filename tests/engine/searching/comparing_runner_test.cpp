@@ -13,9 +13,6 @@ struct scripted_base final : base_build {
     [[nodiscard]] likeness likeness_of(const schedule&, const trial_report& report) const override {
         return report.violation ? of_failure : of_others;
     }
-    [[nodiscard]] std::optional<std::vector<timed_site>> sites_of(const schedule&) const override {
-        return std::nullopt;
-    }
     [[nodiscard]] bool holds_only_there(const application&, const schedule&) const override {
         return false;
     }

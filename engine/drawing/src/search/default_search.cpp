@@ -14,7 +14,6 @@
 #include <partita/trials/violation_kinds.hpp>
 
 #include "actors/actor_sites.hpp"
-#include "changed_moments.hpp"
 #include "command_overlap.hpp"
 #include "dense_trial.hpp"
 #include "odds.hpp"
@@ -46,12 +45,11 @@ enum class part : std::uint8_t {
     calls,
     transitions,
     plain,
-    changed,
     recalled
 };
-constexpr std::array<std::string_view, 12> part_names{
+constexpr std::array<std::string_view, 11> part_names{
     "dense",       "sweep", "pool",        "stalls", "long",    "aged",
-    "first-start", "calls", "transitions", "plain",  "changed", "recalled"};
+    "first-start", "calls", "transitions", "plain",  "recalled"};
 
 /// What the search needs to know when a trial has run.
 struct trial_intent {
@@ -328,8 +326,6 @@ class default_search final : public shape_table {
             case part::calls:
                 return calls_ && (calls_->has_single() || calls_->has_pair()) ? odds::call_share
                                                                               : 0;
-            case part::changed:
-                return has_faults() ? changes_.share() : 0;
             case part::recalled:
                 return recall_ && !recall_->empty() ? aimed_share(odds::pool_share) * aimed_share(1)
                                                     : 0;
@@ -406,7 +402,6 @@ class default_search final : public shape_table {
                 return {.draft = std::move(turn->draft), .staged = std::move(turn->staged)};
             return {{space_, space_.user_lines.background()}};
         }
-        if (sort == part::changed) return {changes_.take_turn()};
         if (sort == part::stalls) return {{space_, stalled_trial()}};
         if (sort == part::calls) {
             auto [turn, lines] = calls_->has_single() ? calls_->take_single() : calls_->take_pair();
@@ -491,12 +486,6 @@ class default_search final : public shape_table {
                    (dense.work - work) / (dense.trials - 1);
     }
 
-    /// Short trials run little code. A change moves the places of stalls even if it has no effect.
-    [[nodiscard]] static bool is_worth_comparing(const drawn_trial& trial) {
-        return trial.shape && !is_of(part::stalls, trial) && !is_of(part::changed, trial) &&
-               !is_of(part::first_start, trial);
-    }
-
     /// Returns whether the trial has shown something new.
     bool learn_origin(const trial_intent& intent, const drawn_trial& trial,
                       const trial_report& report) {
@@ -525,7 +514,6 @@ class default_search final : public shape_table {
         gaps_.learn(origin->measured);
         transitions_.learn(origin, intent.staged);
         pool_.keep(origin);
-        if (is_worth_comparing(trial)) changes_.compare(origin, report, all_.work);
         return points_.learn(origin) || has_new_sign;
     }
 
@@ -534,7 +522,6 @@ class default_search final : public shape_table {
     actor_sites actor_sites_;
     fault_points points_{space_};
     trial_pool pool_;
-    changed_moments changes_{space_};
     search_gaps gaps_{space_, points_};
     bool has_surveyed_ = false;
     std::optional<stall_generator> stalls_;
@@ -561,8 +548,8 @@ std::unique_ptr<shape_table> shapes_of(const search_setting& search) {
 }  // namespace partita::detail
 
 std::vector<std::string> partita::search_parts() {
-    return {"pace",   "verify", "ambushes", "majority",    "noise", "sweep",  "pool",
-            "stalls", "long",   "aged",     "transitions", "plain", "changed"};
+    return {"pace", "verify", "ambushes", "majority", "noise",       "sweep",
+            "pool", "stalls", "long",     "aged",     "transitions", "plain"};
 }
 
 bool partita::can_continue_searches(const application&) { return true; }

@@ -142,19 +142,4 @@ inline constexpr std::int64_t early_turns = 96;
 /// A system that shows more at once is just verbose.
 inline constexpr std::int64_t fresh_signs_max = 8;
 
-// The trials that aim at a change.
-
-/// A bug of a change needs the changed code, which most other trials do not run or soon undo.
-inline constexpr std::int64_t changed_share = 50;
-/// After this many turns for each moment, the part gets only the share of a sweep.
-inline constexpr std::int64_t changed_turns = 12;
-/// A trial on the base finds nothing itself. The first trials all get one, and this is the limit.
-inline constexpr std::int64_t work_per_base_work_max = 24;
-/// Starting the program for a trial on the base takes as long as this many events.
-inline constexpr std::int64_t base_start_work = 20'000;
-/// Each keeps a whole trial in memory.
-inline constexpr std::int64_t changed_moments_max = 16;
-/// By then, a node has finished the operation in which it has differed.
-inline constexpr std::int64_t near_sites_max = 8;
-
 }  // namespace partita::detail::odds

@@ -15,7 +15,6 @@
 #include <partita/trials/assertion_counts.hpp>
 #include <partita/trials/shrinking.hpp>
 #include <partita/trials/stalls.hpp>
-#include <partita/trials/timed_sites.hpp>
 
 namespace partita {
 
@@ -75,9 +74,6 @@ struct explore_options {
     bool is_floor = false;
     /// Those of search_parts() that are switched off, to measure what each gains.
     std::vector<std::string> parts_off{};
-    /// The sites of a schedule in the system as it was before a change, or nothing if they are not
-    /// known. With it, some trials aim at the moments at which the change has an effect.
-    std::function<std::optional<std::vector<timed_site>>(const schedule&)> sites_in_base{};
 };
 
 /// What the trials of one shape of schedule have cost and shown.
