@@ -137,7 +137,10 @@ class Judging:
     store: Path
 
     def corpus_of(self, bug: Bug) -> Path:
-        """Has one counterexample of the bug, as a project that knows it would."""
+        """Has one counterexample of the bug, as a project that knows it would.
+
+        Is empty if the search does not find the bug in its own build.
+        """
         file = result_file(self.store, self.program, bug.name,
                            bug.subject.digest).with_suffix(".db")
         if not file.exists():
@@ -145,10 +148,11 @@ class Judging:
                 base = check_out(Path(name) / "base", bug)
                 search = call(self.program, base, "explore", FILE, *LIMITS, f"--seed={FINDS_SEED}",
                               f"--budget={10 * SECONDS}s")
-                if search.returncode != VIOLATED:
-                    raise BadInput(f"the search does not find {bug.name} in its own build")
                 file.parent.mkdir(parents=True, exist_ok=True)
-                shutil.move(base / "partita.db", file)
+                if search.returncode == VIOLATED:
+                    shutil.move(base / "partita.db", file)
+                else:
+                    file.touch()
         return file
 
     def run(self, judge: str, change: Change, folder: Path) -> "subprocess.CompletedProcess[str]":
@@ -183,11 +187,16 @@ def measure_changes(pool: Executor, judging: Judging, changes: list[Change],
                     judges: list[str]) -> None:
     by_subject = groupby(sorted(changes, key=lambda it: it.name), lambda it: it.open_bug.subject)
     list(pool.map(build_changes, [list(group) for _, group in by_subject]))
+    unknown: list[str] = []
     if judges != ["base"]:
         open_bugs = {it.open_bug.name: it.open_bug for it in changes}
-        list(pool.map(judging.corpus_of, open_bugs.values()))
+        corpora = zip(open_bugs, pool.map(judging.corpus_of, open_bugs.values()))
+        unknown = [name for name, file in corpora if file.stat().st_size == 0]
+    for name in unknown:
+        print(f"{name} is not found alone, so only --base judges its changes", flush=True)
     futures = [(judge, it, pool.submit(judging.verdict_of, judge, it)) for judge in judges
-               for it in changes if judge != "regress" or it.sort == "innocent"]
+               for it in changes if (judge != "regress" or it.sort == "innocent")
+               and (judge == "base" or it.open_bug.name not in unknown)]
     verdicts: dict[tuple[str, str], list[Verdict]] = {}
     for judge, change, future in futures:
         print(f"{judge}: {change.name} ({change.sort}): exit {future.result().code}", flush=True)
