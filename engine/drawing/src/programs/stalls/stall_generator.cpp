@@ -21,6 +21,9 @@ namespace {
 /// Enough for Go to run other goroutines while two threads stall.
 constexpr std::string_view several_processors = "4";
 
+/// Gives the longest stalls that a search draws.
+constexpr duration long_scale = std::chrono::seconds(1);
+
 bool has_several_processors(const schedule& input) {
     const auto entry = input.application.parameters.find(std::string(processors_parameter));
     return entry != input.application.parameters.end() && entry->second == several_processors;
@@ -229,7 +232,7 @@ void stall_generator::add_interleaving(const place_table& table, trial_purpose p
 
 /// One stall has all the delay of its trial, so it outlasts all that such a delay can.
 void stall_generator::add_at_exchange(schedule& draft) {
-    add_stall(draft, sweep_.take_turn(), ladder_ ? drawn_stall_max : draw_length({}));
+    add_stall(draft, sweep_.take_turn(), ladder_ ? drawn_stall_max : draw_length(long_scale));
 }
 
 /// Otherwise a process often ends before its other threads have run. A survey has this place only
@@ -238,7 +241,7 @@ void stall_generator::add_at_exit(const place_table& table, schedule& draft) {
     const auto exit = table.places().find("exit_group");
     if (exit == table.places().end() || !*gen::seldom()) return;
     const duration length = ladder_ ? std::min(delay_of(draft) + drawn_stall_min, drawn_stall_max)
-                                    : draw_length(std::chrono::seconds(1));
+                                    : draw_length(long_scale);
     add_stall(draft, draw_visits(exit->second, 1).front(), length);
 }
 
