@@ -37,6 +37,20 @@ TEST(program_defect, is_no_message_of_the_program_itself) {
               program_defect::none);
 }
 
+TEST(program_defect, is_a_misuse_that_the_runtime_of_go_reports) {
+    const auto defect_of = [](const std::string& line) {
+        return defect_after(
+            {line, "", "goroutine 7 [running]:", "shop.pay()", "\t/shop/pay.go:3 +0x27"}, nullptr);
+    };
+    for (const char* const each :
+         {"panic: send on closed channel", "panic: close of closed channel [recovered]",
+          "panic: sync: negative WaitGroup counter", "fatal error: sync: unlock of unlocked mutex"})
+        EXPECT_EQ(defect_of(each), program_defect::runtime) << each;
+    for (const char* const each : {"panic: gave up before a send on closed channel",
+                                   "panic: sync: the leader has not answered"})
+        EXPECT_EQ(defect_of(each), program_defect::none) << each;
+}
+
 TEST(program_defect, is_never_a_deliberate_end) {
     program_failure failure;
     EXPECT_TRUE(is_deliberate_end("SIGABRT", &failure));

@@ -47,11 +47,17 @@ program_defect defect_in(const reported_error& error) {
         error.format == "go race")
         return program_defect::sanitizer;
     // A program can pass any text to panic(), so the message must begin as the runtime's does.
+    constexpr auto misuses = std::to_array<std::string_view>(
+        {"runtime error: invalid memory address", "unexpected fault address",
+         "all goroutines are asleep", "concurrent map", "assignment to entry in nil map",
+         "send on closed channel", "close of closed channel", "close of nil channel",
+         "sync: negative WaitGroup", "sync: WaitGroup ", "sync: inconsistent mutex",
+         "sync: unlock of unlocked", "sync: Unlock of unlocked", "sync: RUnlock of unlocked",
+         "sync.Cond is copied"});
     const bool is_of_runtime =
-        error.format == "go" &&
-        report_text::starts_with_any(
-            error.message, {"runtime error: invalid memory address", "unexpected fault address",
-                            "all goroutines are asleep", "concurrent map"});
+        error.format == "go" && std::ranges::any_of(misuses, [&](std::string_view it) {
+            return error.message.starts_with(it);
+        });
     return is_of_runtime ? program_defect::runtime : program_defect::none;
 }
 
