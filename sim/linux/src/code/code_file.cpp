@@ -16,6 +16,7 @@
 #include <partita/text/hash.hpp>
 #include <partita/text/number.hpp>
 
+#include "go_names.hpp"
 #include "machine/machine_files.hpp"
 
 namespace partita::detail {
@@ -205,8 +206,12 @@ void code_file::read_sections() {
         if (each.is_writable) data.push_back(bytes_at(each.address));
     }
     go_ = go_table(go_section->bytes(), go_section->header.sh_addr, data, go_text);
-    for (const go_table::function& each : go_.functions())
+    const std::string_view project = go_project_in(go_build_information_);
+    for (const go_table::function& each : go_.functions()) {
         functions_.push_back({each.start, each.end, function_word(each.name)});
+        if (!is_of_go_library(each.name, project)) own_go_starts_.push_back(each.start);
+    }
+    std::ranges::sort(own_go_starts_);
 }
 
 /// Of several entries for one address, keeps the one with the plainest name.
@@ -274,9 +279,7 @@ bool code_file::is_own_code(std::uint64_t address) const {
     const function* const owner = function_at(address);
     const std::string_view name = owner == nullptr ? std::string_view{} : owner->name;
     if (!is_go_) return !is_of_system_ && !is_runtime_code(address) && !name.starts_with("std::");
-    // The path of a package outside Go's library begins with a domain.
-    const std::size_t slash = name.find('/');
-    return name.starts_with("main.") || (slash != name.npos && name.find('.') < slash);
+    return owner != nullptr && std::ranges::binary_search(own_go_starts_, owner->start);
 }
 
 // ---- addresses ----

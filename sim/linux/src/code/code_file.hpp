@@ -104,6 +104,7 @@ class code_file {
     std::map<std::uint64_t, std::string_view> imports_;
     go_table go_;
     std::string_view go_build_information_;
+    std::vector<std::uint64_t> own_go_starts_;  // of the functions outside Go's library; sorted
     bool is_go_ = false;
     mutable std::string build_name_;  // a cache
 };

@@ -4,6 +4,7 @@
 
 #include <partita/runtime/progress.hpp>
 
+#include "go_names.hpp"
 #include "go_table.hpp"
 #include "source_tables.hpp"
 
@@ -24,32 +25,6 @@ std::string without_type_arguments(std::string_view name) {
     const std::size_t close = name.rfind(']');
     if (open == name.npos || close == name.npos) return std::string(name);
     return std::string(name.substr(0, open)).append(name.substr(close + 1));
-}
-
-/// The name of a user's module need not begin with a domain, so the library's are listed. A module
-/// that begins like one of them, such as `index/kv`, takes precedence.
-bool is_of_go_library(std::string_view name, std::string_view project) {
-    constexpr std::string_view roots =
-        " archive bufio bytes cmp compress container context crypto database debug embed encoding "
-        "errors expvar flag fmt go hash html image index internal io iter log maps math mime net "
-        "os path plugin reflect regexp runtime slices sort strconv strings structs sync syscall "
-        "testing text time type unicode unique vendor weak ";
-    name = name.substr(0, name.find('['));
-    if (name.find('.') == name.npos) return true;  // assembly of the runtime
-    const std::size_t slash = name.find('/');
-    const std::string root(name.substr(0, slash != name.npos ? slash : name.find_first_of(".:")));
-    return root != project && roots.find(" " + root + " ") != roots.npos;
-}
-
-/// `example.com/owner` for the main package `example.com/owner/store/cmd`. Empty if unknown.
-std::string_view go_project_in(std::string_view build_information) {
-    constexpr std::string_view mark = "path\t";
-    const std::size_t start = build_information.find(mark);
-    if (start == std::string_view::npos) return {};
-    std::string_view path = build_information.substr(start + mark.size());
-    path = path.substr(0, path.find('\n'));
-    const std::size_t slash = path.find('/');
-    return path.substr(0, path.find('.') < slash ? path.find('/', slash + 1) : slash);
 }
 
 class go_reader {

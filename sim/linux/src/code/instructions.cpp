@@ -8,6 +8,8 @@
 
 #include <partita/runtime/progress.hpp>
 
+#include "go_names.hpp"
+
 namespace partita::detail {
 namespace {
 
@@ -100,6 +102,11 @@ std::optional<place_kind> kind_of_call(const code_file& file, const instruction&
             call.memory() == nullptr ? call.target(call.operands[0]) : std::nullopt) {
         const code_file::function* const callee = file.function_at(*target);
         if (callee != nullptr && callee->is_of_sanitizer) return kind_of_library_call(callee->name);
+        // The places inside these functions are shared by all their callers, so none of them can
+        // hold one goroutine at one step.
+        if (callee != nullptr && is_go_synchronisation(callee->name) &&
+            file.is_own_code(call.address))
+            return place_kind::lock;
         if (callee != nullptr && !callee->name.empty())
             return is_lock_function(callee->name) ? std::optional(place_kind::lock) : std::nullopt;
         instruction stub{*target};

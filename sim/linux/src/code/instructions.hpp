@@ -17,7 +17,8 @@ struct instruction_site {
 };
 
 /// The calls of lock functions, the atomic instructions, and the accesses to memory other than the
-/// thread's stack. A call into a library counts as an access. In ascending order.
+/// thread's stack. A call into a library counts as an access. In the user's code, the calls by
+/// which goroutines synchronise count as those of lock functions. In ascending order.
 [[nodiscard]] std::vector<instruction_site> sites_in(const code_file&, const code_file::function&);
 /// The same for all functions, except those of the C and C++ libraries. Computed once per thread.
 [[nodiscard]] const std::vector<instruction_site>& sites_in(const code_file&);
