@@ -199,7 +199,9 @@ def pytest_runtest_logstart(nodeid: str) -> None:
 
 
 def pytest_runtest_logreport(report: Any) -> None:
-    outcomes.setdefault(report.nodeid, []).append(report.outcome)
+    is_of_subtest = hasattr(report, "context")  # which cannot skip its parent
+    if not (is_of_subtest and report.skipped):
+        outcomes.setdefault(report.nodeid, []).append(report.outcome)
 
 
 def pytest_runtest_logfinish(nodeid: str) -> None:
