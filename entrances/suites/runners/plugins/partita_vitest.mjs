@@ -10,20 +10,28 @@ const titlesOf = (task) =>
 /** @param {any} task @returns {any[]} */
 const testsIn = (task) => (task.type === "suite" ? task.tasks.flatMap(testsIn) : [task]);
 
-/** @param {string} text @returns {string} */
-const escaped = (text) => text.replace(/[\\^$.|?*+()[\]{}]/g, "\\$&");
+/**
+ * A file must run only in the projects whose patterns match it. Vitest finds other files, such as
+ * those for coverage, by the same function.
+ * @param {any} project
+ */
+function selectFiles(project) {
+    const glob = project.globFiles;
+    project.globFiles = async (/** @type {any[]} */...words) => {
+        const files = await glob.apply(project, words);
+        return words[0] === project.config.include ? files.filter(protocol.isFileSelected) : files;
+    };
+}
 
 export default class {
     /** @param {any} vitest */
     onInit(vitest) {
         this.vitest = vitest;
         this.pattern = vitest.config.testNamePattern;
-        const {names} = protocol.readSelection();
-        const files = names.map((it) => escaped(it.slice(0, it.indexOf("::"))));
         const setUp = fileURLToPath(new URL("partita_vitest_setup.mjs", import.meta.url));
-        for (const {config} of vitest.projects) {
-            config.setupFiles = [...config.setupFiles, setUp];
-            if (files.length !== 0) config.include = files.map((it) => `${process.cwd()}/${it}`);
+        for (const each of vitest.projects) {
+            each.config.setupFiles = [...each.config.setupFiles, setUp];
+            selectFiles(each);
         }
         if (!protocol.isListing) return;
         for (const each of [vitest, ...vitest.projects]) each.config.testNamePattern = /(?!)/;
