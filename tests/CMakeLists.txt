@@ -39,7 +39,7 @@ partita_add_unit_tests(models/studies LINK studies)
 partita_add_unit_tests(models/trials LINK applications)
 partita_add_unit_tests(engine RECURSIVE LINK suites editing process_cluster
                        INCLUDE engine/drawing/src engine/shrinking/src)
-partita_add_unit_tests(entrances RECURSIVE LINK suites process_cluster workloads
+partita_add_unit_tests(entrances RECURSIVE LINK suites test_runners process_cluster workloads
                        INCLUDE entrances/cluster/src sim/linux/src)
 partita_add_unit_tests(cli RUNS_PROGRAM LINK ${commands})
 partita_add_unit_tests(cli/campaign LINK campaign)

@@ -52,7 +52,7 @@ suite_results run_tests(const suite_context& context, const suite_arguments& arg
 void print_descriptions(const suite_context& context, const test_suite& suite, bool is_json) {
     std::vector<schedule> schedules;
     for (const listed_test& each : suite.tests) {
-        if (each.is_whole_group) continue;
+        if (each.is_whole_group || !each.obstacle.empty()) continue;
         const subject target = context.subject_of(each, {});
         schedules.push_back(target.base);
         if (!is_json)

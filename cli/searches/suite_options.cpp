@@ -15,6 +15,7 @@ subject subject_of_test(const session& invocation, const listed_test& test,
                         const suite_options& options, const std::vector<std::string>& defaults) {
     std::vector<std::string> command;
     for (const std::string& each : options.variables) command.push_back(assignment_for(each));
+    command.insert(command.end(), test.outer_variables.begin(), test.outer_variables.end());
     command.insert(command.end(), test.command.begin(), test.command.end());
     trial_options trial;
     trial.target = "program";

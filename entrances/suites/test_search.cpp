@@ -211,6 +211,7 @@ undisturbed_run test_search::run(std::vector<std::string> defaults) const {
 
 test_findings test_search::run_once(bool tries_other_seeds) const {
     constexpr int other_seeds = 5;
+    if (!test_.obstacle.empty()) return {.failures = {unsupported({}, test_.obstacle)}};
     std::optional<undisturbed_run> own;
     try {
         own = run();

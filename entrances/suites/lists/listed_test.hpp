@@ -91,6 +91,9 @@ struct listed_test {
     /// It is no test, but the user's command for all tests of its group.
     bool is_whole_group = false;
     std::string together{};  ///< see together_parameter; may be empty
+    /// Variables that precede each of its commands, including those of its group.
+    std::vector<std::string> outer_variables{};
+    std::string obstacle{};  ///< unless empty, it is no test but a reason against `holds`
 };
 
 struct test_suite {

@@ -7,6 +7,7 @@
 
 #include <entrances/suites/runners/runner.hpp>
 #include <partita/processes/inspection.hpp>
+#include <partita/processes/program_start.hpp>
 #include <partita/text/shell_words.hpp>
 
 namespace partita::engine::suites {
@@ -19,6 +20,10 @@ constexpr const char* programs_script =
     "finish; for each; do sh -c \"$each\" & jobs=\"$jobs $!\" count=$((count + 1)); "
     "[ $count -lt $most ] || finish; done; finish; exit $status";
 
+/// Its arguments are the fields of a file of variables; see variables_file_word.
+constexpr const char* variables_script =
+    R"(case $1 in PATH=*) path=$1:$PATH; shift; set -- "$path" "$@"; esac; exec env "$@" )";
+
 /// A command of the shell that starts in the directory of the project.
 std::string shell_command_of(const std::string& directory, word_list words) {
     const auto executable = executable_in(words);
@@ -28,8 +33,14 @@ std::string shell_command_of(const std::string& directory, word_list words) {
                           : (simulated_directory() / std::filesystem::path(*executable))
                                 .lexically_normal()
                                 .string();
-    return one_line_of({"cd", "--", directory.empty() ? "." : directory}) + " && exec env " +
-           one_line_of(words);
+    const std::string start = one_line_of({"cd", "--", directory.empty() ? "." : directory});
+    if (!words.front().starts_with(variables_file_word))
+        return start + " && exec env " + one_line_of(words);
+    const std::filesystem::path file = words.front().substr(variables_file_word.size());
+    words.erase(words.begin());
+    return start + " && exec " +
+           one_line_of({"xargs", "-0", "-a", simulated_directory() / file, "sh", "-c",
+                        variables_script + one_line_of(words), "sh"});
 }
 
 /// The name of its directory, file or executable.
@@ -57,7 +68,7 @@ void add_all_programs(test_suite& suite, bool at_once) {
     const auto commands = std::make_shared<std::map<std::string, std::string>>();
     for (const listed_test& each : suite.tests) {
         const std::string name = program_name_of(each);
-        if (commands->contains(name)) continue;
+        if (commands->contains(name) || !each.obstacle.empty()) continue;
         const test_launch launch = each.group
                                        ? each.group->launch_of({.order = each.group->own_order})
                                        : test_launch{each.command};

@@ -4,6 +4,7 @@
 #include <array>
 #include <cctype>
 #include <climits>
+#include <iterator>
 #include <map>
 
 #include <entrances/suites/runners/runner.hpp>
@@ -12,6 +13,7 @@
 #include <partita/text/files.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
+#include <partita/text/shell_words.hpp>
 
 namespace partita::engine::suites {
 namespace {
@@ -138,11 +140,11 @@ word_list go_tests_for(const std::string& pattern, const auto& list) {
 }
 
 /// `program` has the runner, the directory, the prefix of the names, and the user's command.
-void add_go_tests(listed_test program, const std::string& executable, const word_list& arguments,
-                  test_suite& suite) {
-    const go_flags flags = read_go_flags(arguments);
+void add_go_tests(listed_test program, word_list command, test_suite& suite) {
+    const word_list start(command.begin(), std::next(executable_in(command)));
+    const go_flags flags = read_go_flags({command.begin() + std::ssize(start), command.end()});
     const auto list = [&](const std::string& pattern) {
-        return output_of(word_list{executable, "-test.list=" + pattern} + flags.others, {},
+        return output_of(word_list{start.back(), "-test.list=" + pattern} + flags.others, {},
                          program.directory);
     };
     // Each alternative has a pattern for tests, and then one for each level of subtests.
@@ -160,12 +162,12 @@ void add_go_tests(listed_test program, const std::string& executable, const word
     const std::string prefix = program.name.empty() ? "" : program.name + "::";
     program.read_report = read_go_report;
     program.body = "=== RUN";
-    const auto launch_of = [executable, flags, patterns](const test_selection& selection) {
+    const auto launch_of = [start, flags, patterns](const test_selection& selection) {
         word_list parts;
         for (const std::string& each : selection.names)
             parts = std::move(parts) + patterns.at(each);
         const std::string pattern = parts.empty() ? flags.pattern : joined(parts, "|");
-        return test_launch{word_list{executable, "-test.v", "-test.run=" + pattern} +
+        return test_launch{start + word_list{"-test.v", "-test.run=" + pattern} +
                            go_order("-test.", selection.order) + flags.others +
                            (parts.empty() ? flags.benchmarks : word_list{})};
     };
@@ -196,24 +198,54 @@ void add_go_tests(listed_test program, const std::string& executable, const word
                .checks_more = !flags.benchmarks.empty()});
 }
 
-/// Runs none of them. `folder` is a name in suite_directory.
-std::vector<built_program> build_go_programs(const word_list& command, const word_list& variables,
+/// Those of GOFLAGS, which may also come from the configuration of Go.
+word_list usual_go_flags(const word_list& command, const word_list& variables) {
+    const auto lines =
+        shell_words(output_of({command.front(), "env", "GOFLAGS"}, variables), "GOFLAGS");
+    return !lines || lines->empty() ? word_list{} : lines->front().words;
+}
+
+/// Without -c, the go command would strip the lines of the source. Of several `-ldflags` it takes
+/// only the last, so each of the user's gets the flags against that too.
+word_list with_source_lines(const word_list& usual, const word_list& flags) {
+    const std::string keeps_lines = "-s=false -w=false";
+    const auto value_in = [](const std::string& it) {
+        return it.starts_with('-') ? between(it, "-ldflags=", "") : std::nullopt;
+    };
+    word_list words{"-ldflags="};
+    std::ranges::copy_if(usual, std::back_inserter(words),
+                         [&](auto& it) { return value_in(it).has_value(); });
+    words = std::move(words) + flags;
+    for (auto word = words.begin(); word != words.end() && *word != "-args"; ++word) {
+        const bool follows_name = word != words.begin() && word[-1].ends_with("-ldflags");
+        const std::optional<std::string> value = follows_name ? *word : value_in(*word);
+        // Any other value begins with a pattern of packages.
+        if (value && (value->empty() || value->starts_with('-')))
+            word->insert(word->size() - value->size(), keeps_lines + " ");
+    }
+    return words;
+}
+
+/// Runs none of them. `usual` are the flags of GOFLAGS, and `folder` is a name in suite_directory.
+std::vector<built_program> build_go_programs(const word_list& command, const word_list& usual,
+                                             const word_list& variables,
                                              const std::string& folder) {
-    // `-C` must be the first flag. Without -c, the go command would strip the lines of the source.
+    // `-C` must be the first flag.
     const auto flags = command.begin() + (command.size() > 3 && command[2] == "-C" ? 4 : 2);
-    const word_list build =
-        word_list(command.begin(), flags) +
-        word_list{"-exec", keeper_name, "-count=1", "-ldflags=-s=false -w=false"} +
-        word_list(flags, command.end());
+    const word_list build = word_list(command.begin(), flags) +
+                            word_list{"-exec", keeper_name, "-count=1"} +
+                            with_source_lines(usual, {flags, command.end()});
     std::vector<built_program> programs;
-    with_kept_programs(build, variables, [&](const kept_program& program) {
+    with_kept_programs(build, {variables, {"PWD"}}, [&](const kept_program& program) {
         const std::string directory = project_path(program.directory);
-        const std::filesystem::path file = own_path(
+        const std::string name =
             (std::filesystem::path(folder) / std::filesystem::path(directory).relative_path() /
              program.original.filename())
-                .lexically_normal());
+                .lexically_normal();
+        const std::filesystem::path file = own_path(name);
         put_own_file(file, read_file(program.copy, program_bytes_max), true);
-        programs.push_back({directory, word_list{file} + program.arguments});
+        const std::string own = put_variables(name + ".variables", program.variables);
+        programs.push_back({directory, word_list{own, file} + program.arguments});
     });
     return programs;
 }
@@ -243,14 +275,15 @@ bool is_go_test(const word_list& command) {
 
 test_suite list_go_test(const word_list& command) {
     test_suite suite;
-    for (const built_program& each : build_go_programs(command, {}, "bin")) {
+    const word_list usual = usual_go_flags(command, {});
+    for (const built_program& each : build_go_programs(command, usual, {}, "bin")) {
         add_go_tests({.runner = "go",
                       .name = each.directory == "." ? "" : each.directory,
                       .command = command,
                       .directory = each.directory},
-                     each.command.front(), {each.command.begin() + 1, each.command.end()}, suite);
+                     each.command, suite);
     }
-    add_all_programs(suite, !has_option(command, "-p", "1"));
+    add_all_programs(suite, !has_option(usual + command, "-p", "1"));
     return suite;
 }
 
@@ -264,7 +297,7 @@ test_suite list_go_program(const word_list& command) {
                   .name = "",
                   .command = command,
                   .directory = "."},
-                 command.front(), {command.begin() + 1, command.end()}, suite);
+                 command, suite);
     return suite;
 }
 
@@ -281,13 +314,14 @@ followed_suite follow_go_test(const word_list& command, test_machine& machine) {
         return suite;
     }
     const std::vector<built_program> programs = machine.built_programs([&](const word_list& it) {
-        std::vector<built_program> built =
-            build_go_programs(command, it, machine.own_folder() + "/bin");
+        std::vector<built_program> built = build_go_programs(command, usual_go_flags(command, it),
+                                                             it, machine.own_folder() + "/bin");
         if (built.empty()) throw failure("go has found no test");
         for (built_program& each : built) {
-            const go_flags flags = read_go_flags({each.command.begin() + 1, each.command.end()});
-            each.command =
-                word_list{each.command.front(), "-test.run=" + flags.pattern} + flags.others;
+            const auto arguments = std::next(executable_in(each.command));
+            const go_flags flags = read_go_flags({arguments, each.command.end()});
+            each.command = word_list(each.command.begin(), arguments) +
+                           word_list{"-test.run=" + flags.pattern} + flags.others;
         }
         return built;
     });

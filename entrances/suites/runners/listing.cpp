@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdlib>
 #include <filesystem>
 #include <functional>
 #include <map>
@@ -61,6 +62,42 @@ bool observe(suites::word_list& command) {
     return false;
 }
 
+/// Sets variables of this process, for the tools that it starts.
+class entered_variables {
+   public:
+    explicit entered_variables(const suites::word_list& variables) {
+        for (const std::string& each : variables) {
+            const std::string name = each.substr(0, each.find('='));
+            const char* const value = std::getenv(name.c_str());
+            previous_.emplace(name,
+                              value != nullptr ? std::optional<std::string>(value) : std::nullopt);
+            ::setenv(name.c_str(), each.substr(name.size() + 1).c_str(), 1);
+        }
+    }
+    entered_variables(const entered_variables&) = delete;
+    entered_variables& operator=(const entered_variables&) = delete;
+    ~entered_variables() {
+        for (const auto& [name, value] : previous_) {
+            ::unsetenv(name.c_str());
+            if (value) ::setenv(name.c_str(), value->c_str(), 1);
+        }
+    }
+
+   private:
+    std::map<std::string, std::optional<std::string>> previous_;
+};
+
+/// `tool` is npm or a relative, which would start `script`.
+test_suite list_script(const runner_row& runner, const std::string& tool,
+                       const suites::word_list& script) {
+    const suites::word_list variables = suites::variables_of_package(tool);
+    const std::string word = suites::put_variables("package.variables", variables);
+    const entered_variables entered(variables);
+    test_suite suite = runner.list(script);
+    for (listed_test& each : suite.tests) each.outer_variables = {word};
+    return suite;
+}
+
 test_suite list_command(const std::string& line) {
     const auto lines = value_or_throw(shell_words(line, "--command"));
     if (lines.size() != 1) throw failure("--command: expected one command");
@@ -69,10 +106,10 @@ test_suite list_command(const std::string& line) {
         command.front().find('/') > command.front().find('='))
         throw failure("found " + shown(command.front()) +
                       ", expected a program; --env sets variables");
-    const suites::word_list started =
-        suites::script_of_package(command, std::identity{}).value_or(command);
+    const auto script = suites::script_of_package(command, std::identity{});
     for (const runner_row& each : runner_table) {
-        if (each.recognises(started)) return each.list(started);
+        if (each.recognises(script.value_or(command)))
+            return script ? list_script(each, command.front(), *script) : each.list(command);
     }
     if (!suites::find_program(command.front()))
         throw failure("no program " + shown(command.front()));
@@ -127,12 +164,13 @@ std::optional<followed_suite> follow_command(const program& target, planned_star
     const entered_directory project(original_path(target.directory));
     suites::test_machine machine(target, std::move(start));
     const word_list& all = machine.start().arguments;
-    const word_list variables(target.command.begin(), target.command.end() - std::ssize(all));
+    word_list variables(target.command.begin(), target.command.end() - std::ssize(all));
     const word_list entrypoint(all.begin(),
                                all.begin() + (target.container ? count_entrypoint_words(all) : 0));
     const word_list own(all.begin() + std::ssize(entrypoint), all.end());
     const auto real_file = [&](const std::string& it) { return machine.real_file(it); };
-    const word_list command = suites::script_of_package(own, real_file).value_or(own);
+    const std::optional<word_list> script = suites::script_of_package(own, real_file);
+    const word_list command = script.value_or(own);
     const word_list real{machine.start().real_executable};
     const auto* const row = std::ranges::find_if(runner_table, [&](const runner_row& it) {
         return it.recognises(it.reads_program ? real : words_of_runner(command));
@@ -140,6 +178,8 @@ std::optional<followed_suite> follow_command(const program& target, planned_star
     if (row == runner_table.end() ||
         (row->follow == suites::follow_maven && !machine.builds_on_computer()))
         return std::nullopt;
+    if (script && machine.builds_on_computer())
+        variables.push_back(machine.package_variables(own.front()));
     followed_suite suite = row->follow(command, machine);
     suite.plugins = machine.plugins();
     suite.launch_of = [variables, entrypoint, plain = suite.launch_of](const word_list& names) {

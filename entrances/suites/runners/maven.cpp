@@ -24,6 +24,7 @@ namespace fs = std::filesystem;
 constexpr const char* java_keeper = R"sh(#!/bin/sh
 kept=$(mktemp -d "$PARTITA_KEPT/XXXXXX")
 pwd -P >"$kept/directory"
+cat "/proc/$$/environ" >"$kept/variables"
 while [ $# -gt 0 ]; do
     case $1 in -jar | @* | *.ForkedBooter) break ;; esac
     printf '%s\n' "$1"
@@ -73,12 +74,51 @@ word_list class_path_in(const std::map<std::string, std::string>& settings) {
     return entries;
 }
 
-/// Those that select tests, and the system properties. They are the same in each build.
+bool begins_with_any(const std::string& key, std::string_view prefixes) {
+    return std::ranges::any_of(words_in(std::string(prefixes)),
+                               [&](const std::string& it) { return key.starts_with(it); });
+}
+
+/// The beginnings of the keys that the plug-in reads.
+constexpr std::string_view plugin_keys =
+    "tc. requestedTest groups excludegroups rerunFailingTestsCount configurationParameters "
+    "includejunit5engines excludejunit5engines junit.vintage.execution. listener";
+/// The same for those that this file reads, that Surefire has applied to `tc.`, that concern only
+/// its own processes and reports, or that have no effect without `parallel`.
+constexpr std::string_view settled_keys =
+    "classPathUrl. surefireClassPathUrl. enableAssertions runOrder runStatisticsFile forkTestSet "
+    "includes excludes specificTest junit.includes. junit.excludes. testClassesDirectory "
+    "testSuiteDefinition failIfNoTests failFastCount preferTestsFromInStream pluginPid forkN "
+    "processChecker shutdown systemExitTimeout mainCliOptions useManifestOnlyJar "
+    "useSystemClassLoader childDelegation reportsDirectory isTrimStackTrace stackTrace "
+    "enableouterrelements enableproperties testFwJar testng. junit.vintage.engine.detected "
+    "threadcount perCoreThreadCount useUnlimitedThreads paralleloptimization paralleltimeout";
+
+/// `key=value` for each that is set and has no effect in a trial. That includes unknown ones.
+word_list ignored_settings_in(const std::map<std::string, std::string>& settings) {
+    const std::string provider_key = "providerConfiguration";
+    const std::string provider = settings.contains(provider_key) ? settings.at(provider_key) : "";
+    const word_list unset{"", "0", "false", "none"};
+    word_list ignored;
+    for (const auto& [key, value] : settings) {
+        // Surefire does not pass `parallel` on to JUnit 5.
+        const bool is_settled =
+            (key == provider_key && provider.find(".junit") != std::string::npos) ||
+            (key == "parallel" && provider.ends_with("JUnitPlatformProvider")) ||
+            begins_with_any(key, plugin_keys) || begins_with_any(key, settled_keys);
+        if (!is_settled && std::ranges::count(unset, value) == 0)
+            ignored.push_back(std::string(key).append("=").append(value));
+    }
+    return ignored;
+}
+
+word_list variables_of(const fs::path& module) { return variables_added(module / "variables", {}); }
+
+/// Those that the plug-in reads, and the system properties. They are the same in each build.
 std::string settings_for_plugin(const fs::path& module) {
-    const word_list names = words_in("requestedTest groups excludegroups rerunFailingTestsCount");
     std::string text;
     for (const auto& [key, value] : properties_in(module / "settings")) {
-        if (key.starts_with("tc.") || std::ranges::count(names, key) != 0)
+        if (begins_with_any(key, plugin_keys))
             text.append(key).append("=").append(value).append("\n");
     }
     for (const auto& [key, value] : properties_in(module / "system")) {
@@ -113,7 +153,9 @@ void add_classes(test_suite& suite, plugin_runner runner, const plugin_list& lis
     runner.has_other_tests = true;
     for (const auto& [name, tests] : classes) {
         runner.group_name = name + ".*";
-        add_plugin_group(suite, runner, {.command = list.command, .paths = {}, .tests = tests});
+        add_plugin_group(
+            suite, runner,
+            {.command = list.command, .paths = {}, .tests = tests, .overlaps = list.overlaps});
     }
 }
 
@@ -130,17 +172,20 @@ built_program java_program_of(const fs::path& module, const std::string& folder,
     if (!has_jar("junit")) throw failure(directory + ": expected tests of JUnit");
     const std::string main_class =
         has_jar("junit-platform-launcher") ? "PartitaPlatform" : "PartitaJUnit4";
-    const fs::path own =
-        absolute(own_path(folder / fs::path(directory).relative_path() / ("settings" + suffix)))
-            .lexically_normal();
+    const fs::path own_folder = folder / fs::path(directory).relative_path();
+    const fs::path own = absolute(own_path(own_folder / ("settings" + suffix))).lexically_normal();
     put_own_file(own, settings_for_plugin(module), false);
     output_of({java_tool("javac"), "-proc:none", "-cp", joined(class_path, ":"), "-d",
                module / "classes", put_plugin("PartitaTests"), put_plugin(main_class)});
     for (const fs::directory_entry& each : fs::directory_iterator(module / "classes"))
         put_own_file(own.parent_path() / each.path().filename(), read_file(each), false);
     class_path.push_back(own.parent_path());
-    // Surefire switches assertions on.
-    const word_list java = word_list{java_tool("java"), "-ea"} +
+    const bool asserts =
+        !settings.contains("enableAssertions") || settings.at("enableAssertions") == "true";
+    const std::string variables =
+        put_variables(own_folder / ("variables" + suffix), variables_of(module));
+    const word_list java = word_list{variables, java_tool("java")} +
+                           (asserts ? word_list{"-ea"} : word_list{}) +
                            lines_in(read_file(module / "options")) +
                            word_list{"-cp", joined(class_path, ":"), main_class, own};
     return {directory, java};
@@ -150,9 +195,9 @@ void add_execution(test_suite& suite, const word_list& command, const fs::path& 
                    const std::string& suffix) {
     const built_program program = java_program_of(module, "maven", suffix);
     const std::string& directory = program.directory;
-    const word_list& java = program.command;
+    const word_list java(program.command.begin() + 1, program.command.end());
     const std::map<std::string, std::string> settings = properties_in(module / "settings");
-    plugin_list list = lists_of(java, {}, directory).front();
+    plugin_list list = lists_of(java, variables_of(module), directory).front();
     list.command = java;
     list.can_shuffle = true;
     // By default, the classes run in the order in which a directory lists them.
@@ -165,11 +210,14 @@ void add_execution(test_suite& suite, const word_list& command, const fs::path& 
                surefire_order(own_order);
     };
     const plugin_runner runner{.name = "maven",
+                               .variables = {program.command.front()},
                                .can_retry = true,
                                .own_command_of = own_command_of,
                                .group_name = (directory == "." ? "*" : directory + "::*") + suffix,
                                .directory = directory,
                                .orders_max = 2};
+    for (const std::string& each : ignored_settings_in(settings))
+        add_ignored_setting(suite, runner.name, "Surefire", each);
     if (settings.contains("forkTestSet")) return add_classes(suite, runner, list);
     add_plugin_group(suite, runner, list);
 }
@@ -202,7 +250,8 @@ void with_executions(const word_list& command,
     if (modules.empty()) throw failure("mvn has started no tests; it must fork a JVM for them");
     std::map<std::string, std::map<std::string, fs::path>> executions;  // by directory and settings
     for (const fs::path& each : modules)
-        executions[read_file(each / "directory")].emplace(settings_for_plugin(each), each);
+        executions[read_file(each / "directory")].emplace(
+            settings_for_plugin(each) + joined(variables_of(each)), each);
     for (const auto& [directory, own] : executions) {
         int count = 0;
         for (const auto& [settings, module] : own)

@@ -1,4 +1,5 @@
-// `node --test`. It starts a process for each file, which is therefore a group.
+// `node --test`. It starts a process for each file, which is therefore a group. A trial runs
+// that process directly, unless the command needs the process that starts them.
 
 #include <algorithm>
 
@@ -14,6 +15,46 @@ word_list with_node_plugin(word_list command, const plugin_finder& path_of = abs
     const std::string plugin = path_of("partita_node");
     command.insert(std::ranges::find(command, "--test"), "--require=" + plugin);
     return command;
+}
+
+bool is_list_of_runner(const plugin_list& list) {
+    return std::ranges::count(list.command, "--test") != 0;
+}
+
+/// Whether the process that starts the others does more than that. A file of settings may say so.
+bool has_own_work(const word_list& runner) {
+    return std::ranges::any_of(runner, [](const std::string& it) {
+        return it.starts_with("--test-coverage-") || it.starts_with("--test-global-setup") ||
+               (it.starts_with("--") && it.find("config-file") != std::string::npos);
+    });
+}
+
+/// Returns the absolute path of a copy in a folder that Node.js leaves out of its coverage.
+std::string put_uncovered_plugin() {
+    std::filesystem::path file;
+    for (const char* const prefix : {"partita_protocol", "partita_node"}) {
+        const plugin_file plugin = plugin_files_with(prefix).front();
+        file = own_path("node_modules/" + std::string(plugin.name));
+        put_own_file(file, std::string(plugin.text), false);
+    }
+    return absolute(file);
+}
+
+/// The tests of all files become one group, which the user's command runs.
+void add_whole_command(test_suite& suite, plugin_runner runner, plugin_list whole,
+                       const std::vector<plugin_list>& files) {
+    for (const plugin_list& each : files)
+        whole.tests.insert(whole.tests.end(), each.tests.begin(), each.tests.end());
+    if (const std::string coverage = "--experimental-test-coverage";
+        std::erase(whole.command, coverage) != 0) {
+        std::ranges::replace(whole.command, "--require=" + absolute_plugin("partita_node"),
+                             "--require=" + put_uncovered_plugin());
+        runner.coverage_off = "--no-experimental-test-coverage";
+        whole.command.insert(std::ranges::find(whole.command, "--test"),
+                             {coverage, runner.coverage_off});
+    }
+    whole.checks_coverage = true;
+    add_plugin_group(suite, runner, whole);
 }
 
 }  // namespace
@@ -36,9 +77,16 @@ test_suite list_node_test(const word_list& command) {
                 "--test-name-pattern=" +
                 regex_for(end == std::string::npos ? each.title : each.name.substr(end + 3)) + "$");
         }
-        if (!tests.empty()) words.push_back(tests.front().file);
+        for (const plugin_test& each : tests) {
+            if (std::ranges::count(words, each.file) == 0) words.push_back(each.file);
+        }
         return words;
     };
+    plugin_runner runner{.name = "node", .variables = variables, .own_command_of = own_command_of};
+    const auto own = std::ranges::find_if(lists, is_list_of_runner);
+    const plugin_list whole = own == lists.end() ? plugin_list{} : *own;
+    std::erase_if(lists, is_list_of_runner);
+    const bool is_one_group = !whole.tests.empty() || has_own_work(whole.command);
     test_suite suite;
     for (const plugin_list& each : lists) {
         // node:test takes a file without tests for one test.
@@ -47,16 +95,16 @@ test_suite list_node_test(const word_list& command) {
             suite.tests.push_back({.runner = "node",
                                    .name = file,
                                    .command = variables + word_list{each.command.front(), file}});
-            continue;
+        } else if (!is_one_group) {
+            runner.group_name = file + "::*";
+            add_plugin_group(suite, runner, each);
         }
-        add_plugin_group(suite,
-                         {.name = "node",
-                          .variables = variables,
-                          .own_command_of = own_command_of,
-                          .group_name = file + "::*"},
-                         each);
     }
-    add_all_programs(suite, !has_option(command, "--test-concurrency", "1"));
+    if (is_one_group) {
+        add_whole_command(suite, runner, whole, lists);
+    } else {
+        add_all_programs(suite, !has_option(command, "--test-concurrency", "1"));
+    }
     return suite;
 }
 

@@ -5,6 +5,7 @@
 #include <entrances/suites/runners/runner.hpp>
 #include <partita/text/files.hpp>
 #include <partita/text/json.hpp>
+#include <partita/text/quote.hpp>
 #include <partita/text/shell_words.hpp>
 
 namespace partita::engine::suites {
@@ -20,6 +21,22 @@ std::optional<std::string> test_script(const std::string& package_file) {
     };
     return read_json(read_file(package_file), "package.json", json_bounds{}, read)
         .value_or(std::nullopt);
+}
+
+/// Takes the place of the shell, and does not run the script.
+constexpr const char* variables_keeper = R"sh(#!/bin/sh
+cat "/proc/$$/environ" >"$PARTITA_KEPT/variables"
+)sh";
+
+/// The command by which the tool starts `keeper` where it would start the script.
+word_list keeping_command(const std::string& tool, const std::string& keeper) {
+    const std::string name = file_name_of(tool);
+    if (name == "npm") return {tool, "test", "--no-update-notifier", "--script-shell=" + keeper};
+    if (name == "pnpm")
+        return {tool, "--config.script-shell=" + keeper, "--config.shell-emulator=false", "test"};
+    // Later versions of Yarn have a shell of their own, which cannot be replaced.
+    if (!output_of({tool, "--version"}).starts_with("1.")) return {tool, "exec", keeper};
+    return {"env", "YARN_SCRIPT_SHELL=" + keeper, tool, "test"};
 }
 
 }  // namespace
@@ -43,6 +60,23 @@ std::optional<word_list> script_of_package(
     if (const std::string own = "node_modules/.bin/" + words.front(); find_program(real_file(own)))
         words.front() = own;
     return words + word_list(rest, command.end());
+}
+
+word_list variables_of_package(const std::string& tool) {
+    const build_directory work;
+    const std::filesystem::path keeper = work.path / keeper_name;
+    put_own_file(keeper, variables_keeper, true);
+    // Yarn puts a temporary directory into PATH.
+    const tool_environment environment{
+        .variables = {work.variable(), "TMPDIR=" + work.path.string()},
+        .own_prefixes = {"npm_package_", "npm_lifecycle_", "INIT_CWD", "PWD"}};
+    output_of(keeping_command(tool, keeper), environment.variables);
+    if (!exists(work.store() / "variables"))
+        throw failure(shown(file_name_of(tool)) + " has not started the script `test`");
+    word_list variables = variables_added(work.store() / "variables", environment);
+    // A further call of the tool, by a test, must get a real shell.
+    std::erase_if(variables, [&](const std::string& it) { return it.ends_with(keeper.string()); });
+    return variables;
 }
 
 }  // namespace partita::engine::suites

@@ -42,7 +42,8 @@ void add_line(const json_reader& root, std::vector<plugin_list>& lists) {
                          .shuffles = number_at("shuffles") != 0,
                          .can_shuffle = number_at("can_shuffle") != 0,
                          .checks_coverage = number_at("checks_coverage") != 0,
-                         .order = static_cast<std::uint32_t>(number_at("order"))});
+                         .order = static_cast<std::uint32_t>(number_at("order")),
+                         .overlaps = number_at("overlaps") != 0});
     }
     if (!root.has("tests")) return;
     for (const json_reader& each : root["tests"].items()) {
@@ -172,6 +173,7 @@ void add_plugin_group(test_suite& suite, const plugin_runner& runner, const plug
                .shuffles = shuffles,
                .orders_max = list.can_shuffle ? runner.orders_max : 0,
                .can_retry = runner.can_retry,
+               .overlap = list.overlaps ? test_overlap::all : test_overlap::none,
                .checks_more = list.checks_coverage});
 }
 

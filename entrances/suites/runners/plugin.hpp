@@ -58,6 +58,7 @@ struct plugin_list {
     bool can_shuffle = false;
     bool checks_coverage = false;  ///< the user's command does, as far as the plug-in knows
     std::uint32_t order = 0;       ///< that the user has fixed, or 0
+    bool overlaps = false;         ///< any of its tests may run at the same time
 };
 
 /// Runs the command on the real computer. Returns one list for each line with a `command`.

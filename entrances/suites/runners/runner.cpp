@@ -31,16 +31,15 @@ printf '%s\0' "$(pwd -P)" "$@" >"$kept/words"
 cat "/proc/$$/environ" >"$kept/variables"
 )sh";
 
-kept_program read_kept(const fs::path& directory) {
+constexpr std::string_view build_prefix = "build-";
+
+kept_program read_kept(const fs::path& directory, const tool_environment& tool) {
     const word_list words = fields_in(directory / "words");
-    kept_program program{.original = fs::path(words.at(0)) / words.at(1),
-                         .copy = directory / "program",
-                         .arguments = {words.begin() + 2, words.end()},
-                         .directory = words.front(),
-                         .variables = {}};
-    for (const std::string& each : fields_in(directory / "variables"))
-        program.variables.emplace(each.substr(0, each.find('=')), each.substr(each.find('=') + 1));
-    return program;
+    return {.original = fs::path(words.at(0)) / words.at(1),
+            .copy = directory / "program",
+            .arguments = {words.begin() + 2, words.end()},
+            .directory = words.front(),
+            .variables = variables_added(directory / "variables", tool)};
 }
 
 std::string search_path() {
@@ -143,6 +142,15 @@ void add_group(test_suite& suite, std::vector<listed_test> tests, listed_test wh
     suite.tests.push_back(std::move(whole));
 }
 
+void add_ignored_setting(test_suite& suite, const std::string& runner, const std::string& tool,
+                         const std::string& setting) {
+    suite.tests.push_back({.runner = runner,
+                           .name = setting,
+                           .command = {},
+                           .obstacle = "Partita cannot honour this setting of " + tool +
+                                       ", so the tests have not run as your command runs them"});
+}
+
 // ---- the real computer ----
 
 std::optional<fs::path> find_program(const std::string& name) {
@@ -200,7 +208,7 @@ void put_own_file(const fs::path& file, const std::string& content, bool is_exec
 }
 
 build_directory::build_directory()
-    : path(absolute(own_path("build-" + std::to_string(::getpid())))) {
+    : path(absolute(own_path(std::string(build_prefix) + std::to_string(::getpid())))) {
     remove_all(path);
     create_directories(store());
 }
@@ -210,16 +218,21 @@ build_directory::~build_directory() {
     remove_all(path, ignored);
 }
 
-void with_kept_programs(const word_list& command, const word_list& variables,
+bool build_directory::is_named_in(std::string_view text) {
+    return text.find(std::string(suite_directory).append("/").append(build_prefix)) != text.npos;
+}
+
+void with_kept_programs(const word_list& command, tool_environment tool,
                         const std::function<void(const kept_program&)>& use) {
     const build_directory work;
     put_own_file(work.path / keeper_name, keeper_script, true);
     if (build_listener) build_listener(command.front());
-    output_of(command, variables + word_list{"PATH=" + search_path() + ":" + work.path.string(),
-                                             work.variable()});
+    tool.variables.push_back("PATH=" + search_path() + ":" + work.path.string());
+    tool.variables.push_back(work.variable());
+    output_of(command, tool.variables);
     std::vector<kept_program> programs;
     for (const fs::directory_entry& each : fs::directory_iterator(work.store()))
-        programs.push_back(read_kept(each));
+        programs.push_back(read_kept(each, tool));
     std::ranges::sort(programs, {}, [](const kept_program& it) {
         return std::pair(it.directory, it.original.filename());
     });

@@ -2,7 +2,6 @@
 
 #include <filesystem>
 #include <functional>
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -10,6 +9,7 @@
 
 #include <entrances/suites/lists/listed_test.hpp>
 #include <entrances/suites/runners/following.hpp>
+#include <entrances/suites/runners/runner_variables.hpp>
 #include <partita/text/failure.hpp>
 #include <partita/text/files.hpp>
 
@@ -24,6 +24,8 @@
 /// - It writes listed_test::body just before the test's own code.
 /// - It reports each result, so that a test cannot pass without running.
 /// - Its test_group does the same for any selection of tests.
+/// - A test has the variables and the settings that the real runner gives it. A setting that it
+///   cannot have is named by add_ignored_setting().
 namespace partita::engine::suites {
 
 using partita::detail::failure;
@@ -62,6 +64,11 @@ class test_machine;
 /// Appends the tests. If there are several, it also appends `whole` as the entry of their group,
 /// with the command of the group's own order.
 void add_group(test_suite&, std::vector<listed_test> tests, listed_test whole, test_group);
+
+/// Appends an entry that is not supported, and so keeps the suite from holding. `setting` is its
+/// name, and `tool` is the part of the runner that has it.
+void add_ignored_setting(test_suite&, const std::string& runner, const std::string& tool,
+                         const std::string& setting);
 
 /// If the suite has several programs, appends an entry that runs all of them on one machine: one
 /// after the other, or some at once.
@@ -102,6 +109,8 @@ struct build_directory {
     /// Empty at first. A script that the build runs finds it in the variable.
     [[nodiscard]] std::filesystem::path store() const { return path / "kept"; }
     [[nodiscard]] std::string variable() const { return "PARTITA_KEPT=" + store().string(); }
+    /// Whether the text has the path of any such directory.
+    [[nodiscard]] static bool is_named_in(std::string_view text);
 
     std::filesystem::path path;
 };
@@ -112,12 +121,12 @@ struct kept_program {
     std::filesystem::path copy;      ///< until the end of with_kept_programs()
     word_list arguments;
     std::filesystem::path directory;
-    std::map<std::string, std::string> variables;
+    word_list variables;  ///< see variables_added()
 };
 /// The command runs each test program through the one with this name.
 inline constexpr const char* keeper_name = "partita-keep";
 /// Runs such a command, and passes each program to `use`, sorted by directory and name.
-void with_kept_programs(const word_list& command, const word_list& variables,
+void with_kept_programs(const word_list& command, tool_environment,
                         const std::function<void(const kept_program&)>& use);
 
 // ---- paths in schedules ----
@@ -188,6 +197,8 @@ void use_googletest(listed_test&, const std::string& name);
 /// file of the project.
 [[nodiscard]] std::optional<word_list> script_of_package(
     const word_list&, const std::function<std::string(const std::string&)>& real_file);
+/// What that tool adds to the variables of the script. Does not run the script.
+[[nodiscard]] word_list variables_of_package(const std::string& tool);
 
 /// `observe` may change a test's command, and returns whether it now has the reports of a plug-in.
 using command_observer = bool (*)(word_list& command);

@@ -1,7 +1,6 @@
 // `cargo test`, and the programs that `rustc --test` builds.
 
 #include <algorithm>
-#include <cstdlib>
 #include <set>
 
 #include <entrances/suites/runners/runner.hpp>
@@ -76,28 +75,6 @@ void add_rust_tests(listed_test program, const word_list& variables, const word_
                .overlap = is_serial ? test_overlap::none : test_overlap::all});
 }
 
-/// Whether the table `env` of cargo's configuration has set it, rather than the user, cargo itself,
-/// rustup or a shell.
-bool is_configured_variable(const std::string& name) {
-    const word_list prefixes =
-        words_in("CARGO RUSTUP_ RUSTC_ RUSTDOC RUST_RECURSION SSL_CERT_ PARTITA_ LD_ PWD");
-    return std::getenv(name.c_str()) == nullptr &&
-           std::ranges::none_of(prefixes, [&](auto& it) { return name.starts_with(it); });
-}
-
-/// Those that tests commonly read. A program needs the libraries of Rust only if it names them.
-word_list cargo_variables(const kept_program& program) {
-    const word_list names =
-        words_in("CARGO_MANIFEST_DIR CARGO_PKG_NAME CARGO_PKG_VERSION OUT_DIR RUST_TEST_THREADS");
-    word_list variables;
-    for (const auto& [name, value] : program.variables) {
-        if (std::ranges::count(names, name) != 0 || is_configured_variable(name) ||
-            (name == "LD_LIBRARY_PATH" && program_contains(program.original, "libstd-")))
-            variables.push_back(std::string(name).append("=").append(value));
-    }
-    return variables;
-}
-
 /// The name of a build has a hash. A link keeps the program next to those that its tests start.
 std::string link_to(const std::filesystem::path& build, const std::string& name) {
     const std::filesystem::path link = own_path(name);
@@ -113,9 +90,19 @@ std::string link_to(const std::filesystem::path& build, const std::string& name)
     return link;
 }
 
-word_list keeping_variables() {
-    return {std::string("CARGO_TARGET_X86_64_UNKNOWN_LINUX_GNU_RUNNER=") + keeper_name,
-            std::string("CARGO_TARGET_X86_64_UNKNOWN_LINUX_MUSL_RUNNER=") + keeper_name};
+tool_environment cargo_environment(const word_list& variables) {
+    return {
+        .variables =
+            variables +
+            word_list{std::string("CARGO_TARGET_X86_64_UNKNOWN_LINUX_GNU_RUNNER=") + keeper_name,
+                      std::string("CARGO_TARGET_X86_64_UNKNOWN_LINUX_MUSL_RUNNER=") + keeper_name},
+        .own_prefixes = {"CARGO_PKG_", "CARGO_MANIFEST_", "CARGO_BIN_EXE_",
+                         std::string(rust_harness_mark)}};
+}
+
+/// The variables and the executable. `name` is one in suite_directory.
+word_list start_of_program(const kept_program& program, const std::string& name) {
+    return {put_variables(name + ".variables", program.variables), link_to(program.original, name)};
 }
 
 /// Further words are then arguments of the test programs.
@@ -147,11 +134,9 @@ std::vector<built_program> build_rust_programs(const word_list& cargo, const wor
     std::vector<built_program> programs;
     std::set<std::string> names;
     const word_list build = with_program_arguments(cargo) + word_list{"--list"};
-    with_kept_programs(build, variables + keeping_variables(), [&](const kept_program& program) {
-        word_list words;
-        for (const std::string& each : cargo_variables(program))
-            words.push_back(with_simulated_paths(each));
-        words.push_back(link_to(program.original, folder + "/bin/" + new_name_of(program, names)));
+    with_kept_programs(build, cargo_environment(variables), [&](const kept_program& program) {
+        const word_list words =
+            start_of_program(program, folder + "/bin/" + new_name_of(program, names));
         programs.push_back(
             {project_path(program.directory), words + running_arguments(program.arguments)});
     });
@@ -185,20 +170,17 @@ test_suite list_cargo_test(const word_list& command) {
     std::vector<listed_test> examples;
     std::set<std::string> names;
     with_kept_programs(
-        build, keeping_variables() + rustdoc_variables(), [&](const kept_program& program) {
-            const word_list own = cargo_variables(program);
-            word_list words;
-            for (const std::string& each : own) words.push_back(with_simulated_paths(each));
-            if (std::optional<listed_test> example = rust_example_of(program, words))
+        build, cargo_environment(rustdoc_variables()), [&](const kept_program& program) {
+            if (std::optional<listed_test> example = rust_example_of(program))
                 return examples.push_back(std::move(*example));
             const std::string directory = project_path(program.directory);
             const std::string name = new_name_of(program, names);
-            words.push_back(link_to(program.original, "bin/" + name));
+            const word_list words = start_of_program(program, "bin/" + name);
             const word_list arguments = running_arguments(program.arguments);
             listed_test whole{
                 .runner = "cargo", .name = name, .command = words, .directory = directory};
             if (program_contains(program.original, rust_harness_mark))
-                return add_rust_tests(std::move(whole), own, arguments, user, suite);
+                return add_rust_tests(std::move(whole), program.variables, arguments, user, suite);
             whole.command = words + arguments;
             whole.is_whole_program = true;
             suite.tests.push_back(std::move(whole));

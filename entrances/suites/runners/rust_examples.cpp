@@ -60,15 +60,17 @@ word_list rustdoc_variables() {
             std::string("PARTITA_RUSTDOC=") + (own != nullptr ? own : "rustdoc")};
 }
 
-std::optional<listed_test> rust_example_of(const kept_program& program,
-                                           const word_list& variables) {
+std::optional<listed_test> rust_example_of(const kept_program& program) {
     const fs::path built = program.original.parent_path();
     if (!built.parent_path().filename().string().starts_with("examples-")) return std::nullopt;
     const std::string directory = project_path(program.directory);
+    const fs::path folder = "bin" / fs::path(directory).relative_path();
+    word_list own = program.variables;
+    std::erase(own, "RUSTC_BOOTSTRAP=1");  // from the script above
+    const word_list variables{put_variables(folder / "examples.variables", own)};
     listed_test test{
         .runner = "cargo", .name = built.filename(), .command = variables, .directory = directory};
-    const fs::path file =
-        own_path(("bin" / fs::path(directory).relative_path() / test.name).lexically_normal());
+    const fs::path file = own_path((folder / test.name).lexically_normal());
     put_own_file(file, read_file(program.copy, program_bytes_max), true);
     for (const std::string& line : lines_in(read_file(built.parent_path() / "log"))) {
         const std::optional<std::string> name = between(line, "test ", " ... ");

@@ -12,8 +12,7 @@ namespace partita::engine::suites {
 /// The variables with which cargo passes these programs to with_kept_programs().
 [[nodiscard]] word_list rustdoc_variables();
 
-/// Nothing if the program is no such example. `variables` are those that it gets in a trial.
-[[nodiscard]] std::optional<listed_test> rust_example_of(const kept_program&,
-                                                         const word_list& variables);
+/// Nothing if the program is no such example.
+[[nodiscard]] std::optional<listed_test> rust_example_of(const kept_program&);
 
 }  // namespace partita::engine::suites

@@ -14,6 +14,8 @@
 namespace partita::engine::suites {
 namespace {
 
+bool is_twin() { return std::getenv("PARTITA_TWIN") != nullptr; }
+
 /// The directory and the words of each program follow a `=`, so that an empty field can end it.
 std::string text_of_programs(const std::vector<built_program>& programs) {
     std::string text;
@@ -79,10 +81,16 @@ std::vector<built_program> test_machine::built_programs(
     const auto assignments = std::ssize(target_.command) - std::ssize(start_.arguments);
     const word_list variables(target_.command.begin(), target_.command.begin() + assignments);
     const std::filesystem::path file = own_path(own_folder() + "/programs");
-    if (std::getenv("PARTITA_TWIN") != nullptr) return programs_in_file(file);
+    if (is_twin()) return programs_in_file(file);
     std::vector<built_program> programs = build(variables);
     put_own_file(file, text_of_programs(programs), false);
     return programs;
+}
+
+std::string test_machine::package_variables(const std::string& tool) const {
+    const std::string name = own_folder() + "/package.variables";
+    if (is_twin()) return std::string(variables_file_word) + own_path(name).string();
+    return put_variables(name, variables_of_package(tool));
 }
 
 followed_suite followed_by_plugin(std::string runner, word_list command) {

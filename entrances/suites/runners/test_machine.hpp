@@ -34,6 +34,8 @@ class test_machine {
     /// determinism has no tools, and gets the result of the last call.
     [[nodiscard]] std::vector<built_program> built_programs(
         const std::function<std::vector<built_program>(const word_list& variables)>& build) const;
+    /// The word that gives a script the variables of npm or a relative. The twin gets the last.
+    [[nodiscard]] std::string package_variables(const std::string& tool) const;
 
    private:
     const program& target_;

@@ -11,12 +11,13 @@ Each class has one project with the same tests, as far as its runner can express
     dollar    changes a variable, so that `euro` then fails
     sleep     sleeps for 10 ms where it should wait for a thread or for I/O
 
-Debian's Jest needs Debian's Node.js, and it has no Vitest. tools/try_runners installs both from
-npm, and passes their directory in PARTITA_NODE_MODULES.
+Debian's Jest needs Debian's Node.js, which is old, and it has no Vitest. tools/try_runners installs
+both from npm, and passes their directory in PARTITA_NODE_MODULES. It also runs NewNode.
 """
 import os
 import subprocess
 import unittest
+import unittest.mock
 
 from cluster_case import write
 from suite_case import SuiteCase
@@ -25,6 +26,20 @@ STATUSES = {"pass": "stable", "pass more": "stable", "fail": "always failing", "
             "expected": "stable", "retry": "flaky", "dollar": "stable", "euro": "always failing",
             "sleep": "stable"}
 ODD = "pass (1+1) [\"é\"] $x"
+# On Linux it records its variables in the directory of its argument. Later it compares them.
+VARIABLES_SCRIPT = r"""BEGIN {
+    while ((getline line < (ARGV[1] "/expected")) > 0) {
+        name = substr(line, 1, index(line, "=") - 1)
+        value = substr(line, length(name) + 2)
+        if (!(name in ENVIRON) || (value != "" && ENVIRON[name] != value)) {
+            print "missing:", line > "/dev/stderr"
+            exit 1
+        }
+    }
+    for (name in ENVIRON) {
+        if (ENVIRON[name] !~ /\n/) print name "=" ENVIRON[name] > (ARGV[1] "/native")
+    }
+}"""
 
 
 class RunnerCase(SuiteCase):
@@ -32,6 +47,7 @@ class RunnerCase(SuiteCase):
 
     def check(self, command, only_sleep, names, statuses=None):
         """`names` maps the tests above to their rows. The command `only_sleep` selects one."""
+        self.assertNotEqual(subprocess.run(command, capture_output=True).returncode, 0)
         tests = self.search("--once", "--", *command, code=1)
         expected = {**STATUSES, **(statuses or {})}
         self.assert_statuses(tests, {row: expected[it] for it, row in names.items()})
@@ -49,8 +65,36 @@ class RunnerCase(SuiteCase):
             tests = self.search("--", *only_sleep, code=1, trials=2000)
             self.assert_statuses(tests, {names["sleep"]: "flaky"})
 
+    def check_variables(self, command, *names):
+        """The tests of the command run variables.awk. On Linux, they must get these names."""
+        write("variables.awk", VARIABLES_SCRIPT)
+        subprocess.run(command, check=True, capture_output=True)
+        with open("native") as file:
+            native = dict(it.rstrip("\n").split("=", 1) for it in file)
+        added = {name: value for name, value in native.items()
+                 if os.environ.get(name) != value and name not in ("_", "PWD", "OLDPWD", "SHLVL")}
+        self.assertLessEqual(set(names), set(added))
+        # A path differs in a trial, and Maven names the options that Partita adds.
+        write("expected", *(f"{name}={'' if '/' in value else value}"
+                            for name, value in added.items() if name != "MAVEN_CMD_LINE_ARGS"))
+        return self.search("--once", "--", *command, code=0)
+
 
 class Go(RunnerCase):
+    def test_the_tests_have_what_go_gives_them(self):
+        write("go.mod", "module shop", "go 1.19")
+        for each in "a", "b":
+            write(each + "/shop_test.go", """package shop
+import ("os/exec"; "testing")
+var Version string
+func TestAll(t *testing.T) {
+    output, err := exec.Command("awk", "-f", "../variables.awk", "..").CombinedOutput()
+    if err != nil || Version != "1" { t.Fatal(Version, string(output)) }
+}""")
+        write("b/version_test.go", "package shop", 'func init() { Version = "1" }')
+        with unittest.mock.patch.dict(os.environ, GOFLAGS="-p=1 -ldflags=-X=shop/a.Version=1"):
+            self.check_variables(["go", "test", "./..."], "PATH")
+
     def test_the_contract(self):
         write("go.mod", "module shop", "go 1.19")
         write("shop_test.go", """package shop
@@ -105,6 +149,15 @@ def test_euro(): assert state["currency"] == "EUR"
         tests = self.search("--once", "--", *command, "-k", "buy", code=1)
         self.assert_statuses(tests, {"test_shop.py::test_buy": "stable", "*": "always failing"})
 
+    def test_a_skipped_subtest_does_not_skip_its_test(self):
+        # The fixture `subtests` of pytest 9 sends this report.
+        write("test_shop.py", "import pytest", "def test_buy(request):",
+              "    request.node.ihook.pytest_runtest_logreport(report=pytest.TestReport(",
+              "        request.node.nodeid, request.node.location, {}, 'skipped', ('a', 1, 'no'),",
+              "        'call', context='on Windows'))")
+        self.assert_statuses(self.search("--once", "--", "/usr/bin/python3", "-m", "pytest",
+                                         code=0), {"test_shop.py::test_buy": "stable"})
+
     def test_a_skipped_test_gets_no_fixture(self):
         write("test_shop.py", "import pytest, time", "@pytest.fixture(scope='session')",
               "def database():", "    while True: time.sleep(1)",
@@ -133,6 +186,14 @@ class Cargo(RunnerCase):
         self.search("--no-save", "--corpus=none.db", "--", "cargo", "test", "--offline", code=0,
                     trials=20)
         self.assertEqual(self.result["overlap_trials"], 0)
+
+    def test_the_tests_have_what_cargo_gives_them(self):
+        write("Cargo.toml", "[package]", 'name = "my-shop"', 'version = "1.2.3"',
+              'description = "it\'s $open"')
+        write("src/main.rs", "fn main() {}", "#[test] fn unit() {}")
+        write("tests/all.rs", '#[test] fn all() { assert!(std::process::Command::new("awk")',
+              '.args(&["-f", "variables.awk", "."]).status().unwrap().success()) }')
+        self.check_variables(["cargo", "test", "--offline"], "CARGO_PKG_VERSION_MAJOR")
 
     def test_examples_in_the_documentation_are_tests(self):
         write("Cargo.toml", "[package]", 'name = "shop"', 'version = "0.1.0"', 'edition = "2021"')
@@ -276,8 +337,8 @@ public class TillTest {
 }"""
 
 
-def maven_project(dependencies):
-    """Writes pom.xml, and returns the command that runs its tests."""
+def maven_project(dependencies, surefire=""):
+    """Writes pom.xml with that configuration, and returns the command that runs its tests."""
     repository = "/usr/share/maven-repo"
 
     # Debian's repository has one real version of each plug-in, and aliases that link to it.
@@ -288,7 +349,8 @@ def maven_project(dependencies):
     write("pom.xml", POM % (
         "".join("<dependency><groupId>%s</groupId><artifactId>%s</artifactId>"
                 "<version>%s</version></dependency>" % it for it in dependencies),
-        "".join(f"<plugin><artifactId>{it}</artifactId><version>{latest(it)}</version></plugin>"
+        "".join(f"<plugin><artifactId>{it}</artifactId><version>{latest(it)}</version>"
+                f"<configuration>{surefire * ('surefire' in it)}</configuration></plugin>"
                 for it in plugins)))
     return ["mvn", "-o", "-q", f"-Dmaven.repo.local={repository}", "test"]
 
@@ -317,6 +379,43 @@ class JUnit5(MavenCase):
     def test_the_contract(self):
         self.check_maven([("org.junit.jupiter", "junit-jupiter-engine", "debian")],
                          "import org.junit.jupiter.api.*;", "BeforeEach", "Disabled", False)
+
+
+class Surefire(RunnerCase):
+    JUNIT_5 = [("org.junit.jupiter", "junit-jupiter-engine", "debian")]
+
+    def test_the_tests_have_its_variables_and_parameters_and_share_a_launch(self):
+        write("src/test/java/Database.java", """import org.junit.jupiter.api.extension.*;
+class Database implements BeforeAllCallback, ExtensionContext.Store.CloseableResource {
+    static boolean isClosed;
+    static String name;
+    public void beforeAll(ExtensionContext context) {
+        name = context.getConfigurationParameter("database").get();
+        context.getRoot().getStore(ExtensionContext.Namespace.GLOBAL).put(this, this);
+    }
+    public void close() { isClosed = true; }
+}""")
+        for each in "OneTest", "OtherTest":
+            write(f"src/test/java/{each}.java", """
+@org.junit.jupiter.api.extension.ExtendWith(Database.class)
+class %s {
+    @org.junit.jupiter.api.Test void all() throws Exception {
+        assert !Database.isClosed && Database.name.equals("shop");
+        assert new ProcessBuilder("awk", "-f", "variables.awk", ".").start().waitFor() == 0;
+    }
+}""" % each)
+        self.check_variables(maven_project(
+            self.JUNIT_5, "<environmentVariables><STAGE>test</STAGE></environmentVariables>"
+            "<properties><configurationParameters>database = shop</configurationParameters>"
+            "</properties>"), "STAGE")
+
+    def test_a_setting_without_effect_is_named(self):
+        write("src/test/java/ShopTest.java", "public class ShopTest {",
+              "@org.junit.Test public void pass() {} }")
+        command = maven_project([("junit", "junit", "4.x")],
+                                "<parallel>methods</parallel><threadCount>2</threadCount>")
+        self.assert_statuses(self.search("--once", "--", *command, code=4),
+                             {"ShopTest.pass": "stable", "parallel=methods": "not supported"})
 
 
 JAVASCRIPT_TESTS = """%(imports)s
@@ -358,6 +457,12 @@ class NodeTest(JavaScriptCase):
                              'const { describe, it, beforeEach } = require("node:test");')
         self.check(["node", "--test"], ["node", "--test", "--test-name-pattern=sleep"], names)
 
+    def test_a_plain_script_runs_only_in_a_trial(self):
+        write("a.test.js", 'require("fs").writeFileSync("ran", "");')
+        self.assert_statuses(self.search("--once", "--", "node", "--test", code=0),
+                             {"a.test.js": "stable"})
+        self.assertFalse(os.path.exists("ran"))
+
     def test_a_file_that_fails_to_load_has_a_row(self):
         write("a.test.js", 'throw new Error("broken");')
         self.assert_statuses(self.search("--once", "--", "node", "--test", code=1),
@@ -371,7 +476,38 @@ class NodeTest(JavaScriptCase):
         self.assert_statuses(tests, {"a": "stable", "b (c)": "not supported"})
 
 
+class NewNode(JavaScriptCase):
+    def setUp(self):
+        super().setUp()
+        if "PARTITA_NEW_NODE" not in os.environ:
+            self.skipTest("tools/try_runners runs this with Node.js 24 or later")
+        self.node = os.environ["PARTITA_NEW_NODE"]
+        write("sign.js", "module.exports = (number) => {", "    if (number < 0) {",
+              "        return -1;", "    }", "    return 1;", "};")
+        for name, number in ("a", 2), ("b", -2):
+            write(f"{name}.test.js", 'require("node:test").test("sign", () => {',
+                  f'    require("./sign.js")({number});', "});")
+
+    def test_only_the_whole_command_must_reach_a_threshold_of_coverage(self):
+        command = [self.node, "--test", "--experimental-test-coverage", "--test-coverage-lines=100"]
+        self.search("--", *command, code=0, trials=5)
+        self.assert_statuses(self.search("--once", "--", *command, "a.test.js", code=1),
+                             {"a.test.js::sign": "stable", "*": "always failing"})
+
+    def test_files_can_share_a_process(self):
+        self.assert_statuses(
+            self.search("--", self.node, "--test", "--test-isolation=none", code=0, trials=5),
+            {"a.test.js::sign": "stable", "b.test.js::sign": "stable"})
+
+
 class Jest(JavaScriptCase):
+    def test_the_tests_have_what_npm_gives_them(self):
+        self.link_modules()
+        write("package.json", '{"version": "1.2.3", "scripts": {"test": "jest"}}')
+        write("a.test.js", 'test("all", () => { require("child_process").execFileSync(',
+              '    "awk", ["-f", "variables.awk", "."]); });')
+        self.check_variables(["npm", "test"], "npm_package_version")
+
     def test_the_contract(self):
         self.link_modules()
         write("package.json", '{"scripts": {"test": "jest --maxWorkers=2"}}')
@@ -382,6 +518,15 @@ class Jest(JavaScriptCase):
 
 
 class Vitest(JavaScriptCase):
+    def test_a_file_runs_only_in_its_project(self):
+        self.link_modules()
+        write("vitest.config.mjs", "export default {test: {projects: ['a', 'b'].map((name) => (",
+              "    {test: {name, include: [name + '/*.test.mjs'], env: {PROJECT: name}}}))}};")
+        for each in "a", "b":
+            write(each + "/shop.test.mjs", 'import {test, expect} from "vitest";',
+                  f'test("own", () => expect(process.env.PROJECT).toBe("{each}"));')
+        self.search("--", "npx", "vitest", "run", code=0, trials=5)
+
     def test_the_contract(self):
         self.link_modules()
         write("package.json", "{}")

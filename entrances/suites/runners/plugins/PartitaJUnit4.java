@@ -70,6 +70,13 @@ public final class PartitaJUnit4 extends PartitaTests {
     void run(List<Class<?>> types, Predicate<String> isSelected) {
         final JUnitCore core = new JUnitCore();
         core.addListener(new Listener());
+        for (final String each : setting("listener")) {
+            try {
+                core.addListener((RunListener) Class.forName(each).getConstructor().newInstance());
+            } catch (final ReflectiveOperationException error) {
+                throw new IllegalArgumentException("listener: expected classes", error);
+            }
+        }
         for (final Class<?> type : types) {
             final List<String> names = testsIn(type);
             names.removeIf(isSelected.negate());

@@ -27,13 +27,18 @@ abstract class PartitaTests {
         new PrintStream(new FileOutputStream(FileDescriptor.out), true);
 
     final Properties settings = new Properties();
-    private final Set<String> failed = new LinkedHashSet<>();
+    private final Set<String> failed = Collections.synchronizedSet(new LinkedHashSet<>());
 
     /** Returns the names of the tests in the class, as far as the settings select them. */
     abstract List<String> testsIn(Class<?> type);
 
     /** Calls begin() and end() for each test of these classes that is selected. */
     abstract void run(List<Class<?>> types, Predicate<String> isSelected);
+
+    /** Whether the settings let tests run at the same time. */
+    boolean overlaps() {
+        return false;
+    }
 
     static String nameOf(String type, String method) {
         return (type + "." + method).replaceAll("\\p{Cntrl}", "?");
@@ -54,7 +59,7 @@ abstract class PartitaTests {
     }
 
     /** The name may also be that of a class, whose fixture has failed. */
-    void fail(String name, Throwable cause) {
+    synchronized void fail(String name, Throwable cause) {
         failed.add(name);
         OUTPUT.println(failed.size() + ") " + name);
         cause.printStackTrace(OUTPUT);
@@ -103,7 +108,8 @@ abstract class PartitaTests {
                 entries.add("{\"name\": " + quoted(name) + ", \"title\": " + quoted(title) + "}");
             }
         }
-        final String line = "{\"tests\": [" + String.join(", ", entries) + "]}\n";
+        final String line = "{\"overlaps\": " + (overlaps() ? 1 : 0) + ", \"tests\": ["
+            + String.join(", ", entries) + "]}\n";
         Files.write(
             Paths.get(file), line.getBytes(StandardCharsets.UTF_8), StandardOpenOption.APPEND);
     }

@@ -3,23 +3,32 @@
 "use strict";
 
 const {createHook} = require("async_hooks");
+const fs = require("fs");
 
 const protocol = require("./partita_protocol.cjs");
 
-const file = process.argv[1];
+// It starts a process for each file, unless the user has turned that off.
+const isRunner = process.execArgv.includes("--test");
 const kindOf = (/** @type {any} */ test) => test.constructor.name;
 
 /** @param {any} test @returns {string[]} */
 const titlesOf = (test) => (test.parent ? [...titlesOf(test.parent), test.name] : []);
 
+/** @param {any} test @returns {string} */
+function fileOf(test) {
+    if (!isRunner) return process.argv[1];
+    return test.parent.parent ? fileOf(test.parent) : test.entryFile ?? test.loc.file;
+}
+
 /** A subtest runs with its parent. @param {any} test @returns {boolean} */
 function isOwnTest(test) {
-    if (!test.parent || kindOf(test) === "TestHook" || kindOf(test) === "Suite") return false;
+    if (!test.parent || ["TestHook", "Suite", "FileTest"].includes(kindOf(test))) return false;
     return !test.parent.parent || kindOf(test.parent) === "Suite";
 }
 
 /** @param {any} test @param {() => Promise<void>} run */
 async function runTest(test, run) {
+    const file = fileOf(test);
     const name = protocol.nameOf(file, titlesOf(test));
     const isFiltered = test.skipped && /does not match pattern/.test(test.message);
     if (protocol.isListing && !isFiltered) tests.push(protocol.listed(file, titlesOf(test)));
@@ -48,7 +57,8 @@ const hook = createHook({
     init(id, type, trigger, resource) {
         if (type !== "Test") return;
         hook.disable();
-        const prototype = Object.getPrototypeOf(resource);
+        let prototype = Object.getPrototypeOf(resource);
+        while (kindOf(prototype) !== "Test") prototype = Object.getPrototypeOf(prototype);
         const run = prototype.run;
         prototype.run = function(/** @type {any[]} */...words) {
             if (protocol.isListing && kindOf(this) === "TestHook") this.fn = () => {};
@@ -58,14 +68,17 @@ const hook = createHook({
     },
 });
 
-// With --test, this process only starts one for each file.
-if (!process.execArgv.includes("--test")) {
-    hook.enable();
-    if (protocol.isListing) {
-        process.on("exit", () => {
-            protocol.list({command: protocol.command, tests});
-            // A file that fails while it loads does so in its trial too.
-            process.exitCode = 0;
-        });
-    }
+/** A file that does not use node:test is one test as a whole. @returns {boolean} */
+const isPlainScript = () => !/node:test|(?<![.\w])(test|it|describe|suite)(\.\w+)*\s*\(/.test(
+    fs.readFileSync(process.argv[1], "utf8"));
+
+hook.enable();
+if (protocol.isListing) {
+    process.on("exit", () => {
+        protocol.list({command: protocol.command, tests});
+        // A file that fails while it loads does so in its trial too, and so does a threshold.
+        process.exitCode = 0;
+    });
+    // Loading it would run that test on the real computer.
+    if (!isRunner && isPlainScript()) process.exit();
 }

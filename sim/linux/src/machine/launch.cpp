@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <span>
 #include <sstream>
 
 #include <partita/processes/program_start.hpp>
@@ -57,6 +58,20 @@ std::vector<std::string> computer_variables(const program& target, const machine
         "PYTHONDONTWRITEBYTECODE=1"};
 }
 
+/// Empty unless the word is a variables_file_word.
+std::string variables_file_in(const std::string& word) {
+    return word.starts_with(variables_file_word) ? word.substr(variables_file_word.size()) : "";
+}
+
+void set_from_file(launch& start, const machine_files& files, const std::string& path) {
+    report_real_file(files.real_file(path));
+    std::istringstream fields(files.first_bytes(path, protocol::data_bytes_max));
+    for (std::string each; std::getline(fields, each, '\0');) {
+        if (each.starts_with("PATH=")) each += ":" + start.search_path();
+        if (each.find('=') != std::string::npos) start.set(each);
+    }
+}
+
 launch launch_of(const program& target, const machine_files& files,
                  const std::vector<std::string>& command, node_id self, const user_account& owner) {
     launch start;
@@ -73,7 +88,13 @@ launch launch_of(const program& target, const machine_files& files,
         start.set(each);
     for (const std::string& each : target.environment) start.set(each);
     auto word = command.begin();
-    for (; word != command.end() && is_assignment(*word); ++word) start.set(*word);
+    for (; word != command.end() && is_assignment(*word); ++word) {
+        if (const std::string file = variables_file_in(*word); !file.empty()) {
+            set_from_file(start, files, file);
+        } else {
+            start.set(*word);
+        }
+    }
     start.arguments.assign(word, command.end());
     return start;
 }
@@ -194,6 +215,13 @@ result<void> check_program_files(const program& target, const machine_files& fil
         !fs::is_directory(files.real_file(target.start_directory), ignored))
         return fail(error_code::not_found, "no directory " + shown(target.start_directory));
     const launch start = launch_of(target, files, target.command, {}, *owner);
+    const auto assignments =
+        std::span(target.command).first(target.command.size() - start.arguments.size());
+    for (const std::string& each : assignments) {
+        if (const std::string file = variables_file_in(each);
+            !file.empty() && !files.is_regular_file(file))
+            return fail(error_code::not_found, "no file of variables " + shown(file));
+    }
     return find_executable(files, start).and_then([&](const std::string& executable) {
         return files.is_regular_file(executable)
                    ? check_format(files, executable, start.arguments.front())

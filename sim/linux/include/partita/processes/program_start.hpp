@@ -2,11 +2,16 @@
 
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <partita/processes/process_actor.hpp>
 
 namespace partita {
+
+/// Among the variables of a command, this and a path stand for the variables in that file. A null
+/// byte ends each. PATH comes first if it is there, and has directories to put before the others.
+inline constexpr std::string_view variables_file_word = "PARTITA_VARIABLES=";
 
 /// With what a machine starts program::command.
 struct planned_start {
