@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <iterator>
 #include <map>
 #include <set>
 
@@ -11,6 +12,8 @@
 #include <engine/searching/sensitivity.hpp>
 #include <engine/wording/json_report.hpp>
 #include <entrances/suites/failure_words.hpp>
+#include <entrances/suites/runners/plugin.hpp>
+#include <entrances/suites/runners/race_detectors.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/kind.hpp>
 #include <partita/text/duration.hpp>
@@ -179,10 +182,31 @@ std::vector<std::string> shortfalls_in(const suite_report& report) {
     return lines;
 }
 
+/// A line for each detector that the programs of stable tests lack.
+std::set<std::string> unchecked_races_in(const suite_results& results) {
+    std::set<std::string> files;
+    for (std::size_t index = 0; index < results.suite.tests.size(); ++index) {
+        const listed_test& test = results.suite.tests[index];
+        const test_record& record = results.progress.records[index];
+        // An interpreter may start tools of other languages, which are not under test.
+        if (record.status() != test_status::stable ||
+            test.read_report == suites::read_plugin_report)
+            continue;
+        for (const auto& [path, stamp] : record.stamps) files.insert("./" + path);
+    }
+    std::set<std::string> lines;
+    for (const std::string& each : files) {
+        if (const std::optional<std::string> remedy = missing_race_detector(each))
+            lines.insert("data races that fail no assertion (" + *remedy + ")");
+    }
+    return lines;
+}
+
 std::vector<std::string> untried_in(const suite_report& report) {
     if (report.args.runs_once) return {"any fault (--once)"};
     const std::vector<listed_test>& tests = report.results.suite.tests;
     std::vector<std::string> lines = shortfalls_in(report);
+    std::ranges::copy(unchecked_races_in(report.results), std::back_inserter(lines));
     if (std::ranges::any_of(
             tests, [](const listed_test& it) { return !it.body.empty() && !it.is_body_guessed; }))
         lines.emplace_back("stalls before a test's own code begins");

@@ -364,6 +364,36 @@ class Go(SuiteCase):
         subprocess.run(["go", "test", "-c", "-o", "built"], check=True)
         self.assertEqual(len(self.search("--once", "--", "./built", code=0)), 3)
 
+    def test_the_steps_on_a_channel_are_places_in_any_module(self):
+        write("go.mod", "module shop", "go 1.19")
+        write("shop_test.go", """package shop
+import "testing"
+func send(wire chan byte, done chan bool) {
+    wire <- 'a'
+    wire <- 'a'
+    done <- true
+}
+func TestFrames(t *testing.T) {
+    wire, done := make(chan byte, 3), make(chan bool, 2)
+    go send(wire, done)
+    go func() { wire <- 'b'; done <- true }()
+    <-done
+    <-done
+    if string([]byte{<-wire, <-wire, <-wire}) == "aba" { t.Fatal("mixed") }
+}""")
+        [failure] = self.search("--", "go", "test", code=1)["TestFrames"]["failures"]
+        self.assertRegex(self.text("why", failure["id"], code=1), r"shop\.send\+0x")
+
+    def test_a_green_result_can_be_followed_by_what_it_recommends(self):
+        write("go.mod", "module shop", "go 1.19")
+        write("shop_test.go", "package shop", 'import "testing"', "func TestPing(*testing.T) {",
+              "reply := make(chan int); go func() { reply <- 7 }(); <-reply }")
+        races = "data races that fail no assertion (go test -race)"
+        self.search("--delay-max=off", "--", "go", "test", code=0, trials=40)
+        self.assertIn(races, self.result["not_tried"])
+        self.search("--", "go", "test", "-race", code=0, trials=5)
+        self.assertNotIn(races, self.result["not_tried"])
+
     def test_flags_select_as_they_do_for_go(self):
         write("go.mod", "module shop", "go 1.19")
         write("shop_test.go", """package shop
