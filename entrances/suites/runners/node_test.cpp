@@ -40,6 +40,19 @@ std::string put_uncovered_plugin() {
     return absolute(file);
 }
 
+/// node:test takes a file without tests for one test, which needs no plug-in.
+word_list plain_command_of(const plugin_list& list) {
+    word_list words{list.command.front()};
+    for (std::size_t index = 1; index + 1 < list.command.size(); ++index) {
+        if (!list.command[index].ends_with(absolute_plugin("partita_node")))
+            words.push_back(with_simulated_paths(list.command[index]));
+        else if (words.back() == "--require")
+            words.pop_back();
+    }
+    words.push_back(project_path(list.command.back()));
+    return words;
+}
+
 /// The tests of all files become one group, which the user's command runs.
 void add_whole_command(test_suite& suite, plugin_runner runner, plugin_list whole,
                        const std::vector<plugin_list>& files) {
@@ -86,25 +99,22 @@ test_suite list_node_test(const word_list& command) {
     const auto own = std::ranges::find_if(lists, is_list_of_runner);
     const plugin_list whole = own == lists.end() ? plugin_list{} : *own;
     std::erase_if(lists, is_list_of_runner);
-    const bool is_one_group = !whole.tests.empty() || has_own_work(whole.command);
     test_suite suite;
+    if (!whole.tests.empty() || has_own_work(whole.command)) {
+        add_whole_command(suite, runner, whole, lists);
+        return suite;
+    }
     for (const plugin_list& each : lists) {
-        // node:test takes a file without tests for one test.
         const std::string file = project_path(each.command.back());
+        runner.group_name = file + "::*";
         if (each.tests.empty()) {
-            suite.tests.push_back({.runner = "node",
-                                   .name = file,
-                                   .command = variables + word_list{each.command.front(), file}});
-        } else if (!is_one_group) {
-            runner.group_name = file + "::*";
+            suite.tests.push_back(
+                {.runner = "node", .name = file, .command = variables + plain_command_of(each)});
+        } else {
             add_plugin_group(suite, runner, each);
         }
     }
-    if (is_one_group) {
-        add_whole_command(suite, runner, whole, lists);
-    } else {
-        add_all_programs(suite, !has_option(command, "--test-concurrency", "1"));
-    }
+    add_all_programs(suite, !has_option(command, "--test-concurrency", "1"));
     return suite;
 }
 

@@ -69,8 +69,13 @@ const hook = createHook({
 });
 
 /** A file that does not use node:test is one test as a whole. @returns {boolean} */
-const isPlainScript = () => !/node:test|(?<![.\w])(test|it|describe|suite)(\.\w+)*\s*\(/.test(
-    fs.readFileSync(process.argv[1], "utf8"));
+function isPlainScript() {
+    const call = /(?<![.\w])(test|it|describe|suite)(\.\w+)*\s*\(/;
+    // Unlike the method `test` of a pattern, that of a helper takes a title and more.
+    const method = /\.(test|it|describe|suite)(\.\w+)*\s*\([^()]*,/;
+    const text = fs.readFileSync(process.argv[1], "utf8");
+    return !text.includes("node:test") && !call.test(text) && !method.test(text);
+}
 
 hook.enable();
 if (protocol.isListing) {
