@@ -205,6 +205,14 @@ word_list usual_go_flags(const word_list& command, const word_list& variables) {
     return !lines || lines->empty() ? word_list{} : lines->front().words;
 }
 
+/// Of two such flags, Go takes the last.
+bool runs_packages_in_turn(const word_list& flags) {
+    const auto last = std::find_if(flags.rbegin(), flags.rend(), [](const std::string& it) {
+        return it == "-p" || it.starts_with("-p=");
+    });
+    return last != flags.rend() && has_option({std::prev(last.base()), flags.end()}, "-p", "1");
+}
+
 /// Without -c, the go command would strip the lines of the source. Of several `-ldflags` it takes
 /// only the last, so each of the user's gets the flags against that too.
 word_list with_source_lines(const word_list& usual, const word_list& flags) {
@@ -283,7 +291,7 @@ test_suite list_go_test(const word_list& command) {
                       .directory = each.directory},
                      each.command, suite);
     }
-    add_all_programs(suite, !has_option(usual + command, "-p", "1"));
+    add_all_programs(suite, !runs_packages_in_turn(usual + command));
     return suite;
 }
 

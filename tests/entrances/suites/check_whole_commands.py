@@ -1,6 +1,8 @@
 """check_whole_commands.py PARTITA [TEST...]: `partita test` agrees with the user's command."""
 import datetime
+import os
 import unittest
+import unittest.mock
 
 from cluster_case import write
 from suite_case import SuiteCase
@@ -62,6 +64,8 @@ class Surroundings(GoCase):
         self.assertEqual((row["status"], row["failures"][0]["other_tests"]), ("flaky", ["a", "c"]))
         self.assert_replays(row)
         self.search("--once", "--", *GO_TEST, "-p", "1", code=0)
+        with unittest.mock.patch.dict(os.environ, GOFLAGS="-p=1"):
+            self.search("--once", "--", *GO_TEST, "-p", "2", code=1)
 
     def test_a_test_starts_after_today(self):
         now = int(datetime.datetime.now().timestamp())
