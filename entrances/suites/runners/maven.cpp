@@ -94,7 +94,7 @@ constexpr std::string_view settled_keys =
     "enableouterrelements enableproperties testFwJar testng. junit.vintage.engine.detected "
     "threadcount perCoreThreadCount useUnlimitedThreads paralleloptimization paralleltimeout";
 
-/// `key=value` for each that is set and has no effect in a trial. That includes unknown ones.
+/// The keys of those that are set and have no effect in a trial. That includes unknown ones.
 word_list ignored_settings_in(const std::map<std::string, std::string>& settings) {
     const std::string provider_key = "providerConfiguration";
     const std::string provider = settings.contains(provider_key) ? settings.at(provider_key) : "";
@@ -106,8 +106,7 @@ word_list ignored_settings_in(const std::map<std::string, std::string>& settings
             (key == provider_key && provider.find(".junit") != std::string::npos) ||
             (key == "parallel" && provider.ends_with("JUnitPlatformProvider")) ||
             begins_with_any(key, plugin_keys) || begins_with_any(key, settled_keys);
-        if (!is_settled && std::ranges::count(unset, value) == 0)
-            ignored.push_back(std::string(key).append("=").append(value));
+        if (!is_settled && std::ranges::count(unset, value) == 0) ignored.push_back(key);
     }
     return ignored;
 }
@@ -130,6 +129,14 @@ std::string settings_for_plugin(const fs::path& module) {
                 .append("\n");
     }
     return text;
+}
+
+/// Equal for the JVMs of one execution.
+std::string description_of(const fs::path& module) {
+    std::map<std::string, std::string> settings = properties_in(module / "settings");
+    return settings_for_plugin(module) +
+           joined(variables_of(module) + ignored_settings_in(settings)) +
+           settings["enableAssertions"] + read_file(module / "options");
 }
 
 std::string java_tool(const std::string& name) {
@@ -250,8 +257,7 @@ void with_executions(const word_list& command,
     if (modules.empty()) throw failure("mvn has started no tests; it must fork a JVM for them");
     std::map<std::string, std::map<std::string, fs::path>> executions;  // by directory and settings
     for (const fs::path& each : modules)
-        executions[read_file(each / "directory")].emplace(
-            settings_for_plugin(each) + joined(variables_of(each)), each);
+        executions[read_file(each / "directory")].emplace(description_of(each), each);
     for (const auto& [directory, own] : executions) {
         int count = 0;
         for (const auto& [settings, module] : own)

@@ -58,7 +58,7 @@ abstract class PartitaTests {
         print((failed.contains(name) ? "failed " : isSkipped ? "skipped " : "passed ") + name);
     }
 
-    /** The name may also be that of a class, whose fixture has failed. */
+    /** The name may also be that of a class or an engine, whose fixture has failed. */
     synchronized void fail(String name, Throwable cause) {
         failed.add(name);
         OUTPUT.println(failed.size() + ") " + name);
@@ -130,7 +130,7 @@ abstract class PartitaTests {
             : 0;
         for (; retries > 0 && !failed.isEmpty(); --retries) {
             final Set<String> again = new LinkedHashSet<>(failed);
-            failed.removeIf(it -> types.stream().noneMatch(type -> type.getName().equals(it)));
+            types.forEach(it -> failed.removeAll(testsIn(it)));
             run(types, again::contains);
         }
     }
