@@ -22,7 +22,9 @@ constexpr const char* programs_script =
 
 /// Its arguments are the fields of a file of variables; see variables_file_word.
 constexpr const char* variables_script =
-    R"(case $1 in PATH=*) path=$1:$PATH; shift; set -- "$path" "$@"; esac; exec env "$@" )";
+    R"(for each; do shift; case $each in PATH=*) each=$each:$PATH ;; )"
+    R"(LD_LIBRARY_PATH=*) each=$each${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH} ;; esac; )"
+    R"(set -- "$@" "$each"; done; exec env "$@" )";
 
 /// A command of the shell that starts in the directory of the project.
 std::string shell_command_of(const std::string& directory, word_list words) {

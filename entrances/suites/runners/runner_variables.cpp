@@ -64,8 +64,9 @@ word_list entries_added(const std::string& list, const std::string& original) {
     word_list entries = entries_in(list);
     const word_list earlier = entries_in(original);
     // An entry that the tool has put in front counts even if the user has it too.
-    if (const auto same = std::ranges::find_end(entries, earlier); !same.empty()) {
-        entries.erase(same.begin(), same.end());
+    const auto same = std::find_end(entries.begin(), entries.end(), earlier.begin(), earlier.end());
+    if (same != entries.end()) {
+        entries.erase(same, same + std::ssize(earlier));
     } else {
         std::erase_if(entries, [&](auto& it) { return std::ranges::count(earlier, it) != 0; });
     }
@@ -77,8 +78,7 @@ std::string put_variables(const std::string& name, const word_list& variables) {
     for (const std::string& each : variables) {
         const std::string own_name = each.substr(0, each.find('='));
         const auto value = value_in_trial(own_name, each.substr(own_name.size() + 1));
-        if (value)
-            fields.insert(own_name == "PATH" ? 0 : fields.size(), own_name + "=" + *value + '\0');
+        if (value) fields.append(own_name).append("=").append(*value).push_back('\0');
     }
     const fs::path file = own_path(name).lexically_normal();
     put_own_file(file, fields, false);

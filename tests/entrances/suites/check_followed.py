@@ -174,9 +174,11 @@ class RSpec(FollowedCase):
 class NodeTest(FollowedCase):
     def test_the_script_of_a_package_is_followed(self):
         write("package.json", '{"scripts": {"test": "node --test"}}')
-        write("shop.test.js", REQUIRE, 'const { it } = require("node:test");', JAVASCRIPT)
-        # Debian's Node.js comes without npm, which a trial does not start anyway.
-        os.chmod(write("npm", "#!/bin/sh", "exit 1"), 0o755)
+        write("shop.test.js", REQUIRE, 'const { it } = require("node:test");', JAVASCRIPT,
+              'require("node:assert").equal(process.env.npm_package_name, "shop");')
+        # Debian's Node.js comes without npm. This one only starts the shell for the script.
+        os.chmod(write("npm", "#!/bin/sh", "for last; do :; done",
+                       'npm_package_name=shop exec "${last#--script-shell=}"'), 0o755)
         self.check("./npm test", "shop.test.js::sell")
 
 

@@ -194,6 +194,10 @@ class Cargo(RunnerCase):
         write("tests/all.rs", '#[test] fn all() { assert!(std::process::Command::new("awk")',
               '.args(&["-f", "variables.awk", "."]).status().unwrap().success()) }')
         self.check_variables(["cargo", "test", "--offline"], "CARGO_PKG_VERSION_MAJOR")
+        write("tests/all.rs", "#[test] fn all() {",
+              'assert!(std::env::var("LD_LIBRARY_PATH").unwrap().ends_with(":/own")) }')
+        self.search("--once", "--env=LD_LIBRARY_PATH=/own", "--", "cargo", "test", "--offline",
+                    code=0)
 
     def test_examples_in_the_documentation_are_tests(self):
         write("Cargo.toml", "[package]", 'name = "shop"', 'version = "0.1.0"', 'edition = "2021"')
@@ -415,7 +419,7 @@ class %s {
         command = maven_project([("junit", "junit", "4.x")],
                                 "<parallel>methods</parallel><threadCount>2</threadCount>")
         self.assert_statuses(self.search("--once", "--", *command, code=4),
-                             {"ShopTest.pass": "stable", "parallel=methods": "not supported"})
+                             {"ShopTest.pass": "stable", "parallel": "not supported"})
 
 
 JAVASCRIPT_TESTS = """%(imports)s
@@ -462,6 +466,14 @@ class NodeTest(JavaScriptCase):
         self.assert_statuses(self.search("--once", "--", "node", "--test", code=0),
                              {"a.test.js": "stable"})
         self.assertFalse(os.path.exists("ran"))
+
+    def test_a_plain_script_has_the_options_of_the_command(self):
+        write("a.test.js", 'process.emitWarning("old", "DeprecationWarning");')
+        write("helper.js", 'exports.test = require("node:test").test;')
+        write("b.test.js", 'require("./helper.js").test("b", () => {});')
+        self.assert_statuses(
+            self.search("--once", "--", "node", "--throw-deprecation", "--test", code=1),
+            {"a.test.js": "always failing", "b.test.js::b": "stable"})
 
     def test_a_file_that_fails_to_load_has_a_row(self):
         write("a.test.js", 'throw new Error("broken");')

@@ -67,8 +67,13 @@ void set_from_file(launch& start, const machine_files& files, const std::string&
     report_real_file(files.real_file(path));
     std::istringstream fields(files.first_bytes(path, protocol::data_bytes_max));
     for (std::string each; std::getline(fields, each, '\0');) {
-        if (each.starts_with("PATH=")) each += ":" + start.search_path();
-        if (each.find('=') != std::string::npos) start.set(each);
+        const std::string name = each.substr(0, each.find('=') + 1);
+        const auto earlier = std::ranges::find_if(start.variables, [&](const std::string& it) {
+            return it.starts_with(name) && it != name;
+        });
+        if ((name == "PATH=" || name == "LD_LIBRARY_PATH=") && earlier != start.variables.end())
+            each += ":" + earlier->substr(name.size());
+        if (!name.empty()) start.set(each);
     }
 }
 

@@ -10,7 +10,7 @@
 namespace partita {
 
 /// Among the variables of a command, this and a path stand for the variables in that file. A null
-/// byte ends each. PATH comes first if it is there, and has directories to put before the others.
+/// byte ends each. The directories of PATH and LD_LIBRARY_PATH are put before the earlier ones.
 inline constexpr std::string_view variables_file_word = "PARTITA_VARIABLES=";
 
 /// With what a machine starts program::command.
