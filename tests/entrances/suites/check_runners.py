@@ -47,7 +47,6 @@ class RunnerCase(SuiteCase):
 
     def check(self, command, only_sleep, names, statuses=None):
         """`names` maps the tests above to their rows. The command `only_sleep` selects one."""
-        self.assertNotEqual(subprocess.run(command, capture_output=True).returncode, 0)
         tests = self.search("--once", "--", *command, code=1)
         expected = {**STATUSES, **(statuses or {})}
         self.assert_statuses(tests, {row: expected[it] for it, row in names.items()})
@@ -64,6 +63,8 @@ class RunnerCase(SuiteCase):
         if only_sleep is not None:
             tests = self.search("--", *only_sleep, code=1, trials=2000)
             self.assert_statuses(tests, {names["sleep"]: "flaky"})
+        # Last, because it leaves files.
+        self.assertNotEqual(subprocess.run(command, capture_output=True).returncode, 0)
 
     def check_variables(self, command, *names):
         """The tests of the command run variables.awk. On Linux, they must get these names."""
