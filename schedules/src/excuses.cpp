@@ -33,6 +33,8 @@ constexpr std::array all_excuses{
                "--set children=on"},
     excuse_row{excuse::ended_children, "ended-children",
                "Partita ended the processes that {} left running", ""},
+    excuse_row{excuse::goroutine_leak, "goroutine-leak",
+               "goroutines were left blocked permanently at {}", ""},
     excuse_row{excuse::command_exit, "command-exit", "the command failed after a fault", ""},
     excuse_row{excuse::adapter_exit, "adapter-exit",
                "a client's adapter exited during an operation", ""},

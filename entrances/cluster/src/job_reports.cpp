@@ -130,7 +130,10 @@ void note_waits(context& self, program_status status) {
     std::ranges::stable_sort(threads, {}, [](const thread_wait& it) {
         return std::pair(it.subject.empty(), it.has_timeout);
     });
-    const std::string text = waits_text(threads) + status.last_errors;
+    // The threads of Go only wait for work.
+    const std::string text =
+        (status.goroutines.empty() ? waits_text(threads) : goroutines_text(status.goroutines)) +
+        status.last_errors;
     const bool has_timeout = std::ranges::any_of(threads, &thread_wait::has_timeout);
     if (!has_timeout && !threads.empty() &&
         std::ranges::none_of(threads, &thread_wait::awaits_input)) {

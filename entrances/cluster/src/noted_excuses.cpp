@@ -27,6 +27,10 @@ void grant_noted_excuses(live_trial& trial, const cluster_layout& cluster,
         if (note_in<program_orphans>(log, each) &&
             cluster.host_of(each.node).role != host_role::server)
             excuse_ended_children(excuses, cluster.name_of(each.node));
+        if (const auto leak = note_in<goroutine_leak>(log, each)) {
+            for (const runtime_stack& stuck : leak->goroutines)
+                excuses.grant(excuse::goroutine_leak, stuck.frames.front().line);
+        }
         const auto child = note_in<child_crash>(log, each);
         if (!child && !note_in<child_finding>(log, each)) continue;
         if (parameters.is("children", "off")) {

@@ -137,6 +137,9 @@ application with_programs(application app) {
                        grouped(it.bytes) + " bytes of a write";
             })
             .tells<program_deadlock>([](const program_deadlock&) { return "is deadlocked"; })
+            .tells<goroutine_leak>([](const goroutine_leak& it) {
+                return "leaks goroutines: " + goroutines_text(it.goroutines);
+            })
             .tells<child_crash>([](const child_crash& it) {
                 return "loses a child: " + it.program + " was killed by " + it.signal;
             })

@@ -6,6 +6,7 @@
 #include <partita/checkers/operation_counts.hpp>
 #include <partita/processes/assertions.hpp>
 #include <partita/runtime/node.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/sim/link_model.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/progress.hpp>
@@ -90,9 +91,17 @@ std::optional<finding> check_children(const name_map& hosts, const evidence& fac
 }
 
 std::optional<finding> check_deadlocks(const name_map& hosts, const evidence& facts) {
-    return first_finding<program_deadlock>(facts.trace, [&](const auto& event, const auto& note) {
-        return finding{"deadlock",
-                       host_name(hosts, event.node) + " is deadlocked: " + note.description};
+    auto deadlock =
+        first_finding<program_deadlock>(facts.trace, [&](const auto& event, const auto& note) {
+            return finding{"deadlock",
+                           host_name(hosts, event.node) + " is deadlocked: " + note.description};
+        });
+    const auto refused = refused_excuses::parse(facts.settings.value(no_excuse_parameter)).value();
+    if (deadlock || !refused.contains(excuse::goroutine_leak)) return deadlock;
+    return first_finding<goroutine_leak>(facts.trace, [&](const auto& event, const auto& note) {
+        return finding{"deadlock", host_name(hosts, event.node) +
+                                       " exits with goroutines that can never continue: " +
+                                       goroutines_text(note.goroutines)};
     });
 }
 

@@ -22,6 +22,7 @@ enum class excuse : std::uint8_t {
     finished_service,
     child_crash,
     ended_children,
+    goroutine_leak,
     command_exit,
     // Of one trial: generated workloads.
     adapter_exit,

@@ -11,6 +11,7 @@
 #include "../files/event_files.hpp"
 #include "../memory/address_space.hpp"
 #include "../memory/loader.hpp"
+#include "../sites/go_tests.hpp"
 #include "../sites/visits.hpp"
 #include "../tasks/children.hpp"
 #include "../tasks/gaps.hpp"
@@ -360,6 +361,7 @@ void add_process_calls() {
         return 0;
     });
     on(SYS_exit_group, [](int code) {
+        if (code == 0) check_go_leaks();
         exit_process(exit_status_of(code));
         return 0;
     });

@@ -15,6 +15,7 @@
 #include "../memory/sanitizers.hpp"
 #include "../net/interfaces.hpp"
 #include "../net/socket.hpp"
+#include "../sites/go_tests.hpp"
 #include "../sites/position.hpp"
 #include "../tasks/interval_timer.hpp"
 #include "../tasks/scheduler.hpp"
@@ -154,6 +155,7 @@ void report_waits(unsigned job) {
         for (const thread* const each : owner.threads) {
             if (!is_thread_of_sanitizer(*each)) report_wait(*each);
         }
+        report_goroutines(owner);
     }
 }
 

@@ -5,7 +5,7 @@
 // Describes what threads wait for, in the words of a report.
 namespace partita::guest {
 
-/// Sends a `thread_wait` record for each thread of the job. Changes nothing.
+/// Sends a `thread_wait` record for each thread of the job, and its goroutines. Changes nothing.
 void report_waits(unsigned job);
 /// Answers `halt_machine`.
 [[noreturn]] void halt_with_waits();

@@ -9,6 +9,7 @@
 #include "body.hpp"
 #include "breakpoints.hpp"
 #include "coverage.hpp"
+#include "go_tests.hpp"
 #include "loopback.hpp"
 #include "position.hpp"
 #include "stack_dump.hpp"
@@ -37,6 +38,7 @@ void receive_thread_record(const protocol::record& next) {
     if (next.is<protocol::watch_coverage>()) return start_coverage();
     if (next.is<protocol::await_body>()) return await_body(next.data);
     if (next.is<protocol::await_dump>()) return await_dump(next.as<protocol::await_dump>().stall);
+    if (next.is<protocol::go_layout>()) return receive_go_layout(next.as<protocol::go_layout>());
     if (next.is<protocol::loopback_fault>())
         return receive_loopback_fault(next.as<protocol::loopback_fault>());
     ++settings.version;

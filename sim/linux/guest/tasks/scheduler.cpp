@@ -5,6 +5,7 @@
 #include "../base/heap.hpp"
 #include "../host/link.hpp"
 #include "../host/machine.hpp"
+#include "../sites/go_tests.hpp"
 #include "children.hpp"
 #include "crash_points.hpp"
 #include "gaps.hpp"
@@ -287,6 +288,7 @@ void switch_thread() {
     take_break_if_busy();
     run_root_work();
     for (long deadline = fire_timers(); state.runnable.empty(); deadline = fire_timers()) {
+        check_go_deadlock();
         if (skip_to(deadline)) continue;
         state.traps = state.traps_at_last_break = 0;
         const long rest_begin = now();

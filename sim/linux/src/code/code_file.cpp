@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
+#include <filesystem>
 #include <set>
 #include <tuple>
 
@@ -149,6 +150,13 @@ const code_file* code_file::open(const std::string& real_file, std::int64_t byte
     if (Elf* const elf = is_new ? map_elf(real_file) : nullptr)
         entry->second.reset(new code_file(elf, path_of(real_file)));
     return entry->second.get();
+}
+
+const code_file* code_file::open(const std::string& path) {
+    std::error_code error;
+    const std::filesystem::path real = std::filesystem::canonical(path, error);
+    const auto bytes = static_cast<std::int64_t>(std::filesystem::file_size(real, error));
+    return error ? nullptr : open(real, bytes);
 }
 
 code_file::code_file(Elf* elf, const std::string& path)

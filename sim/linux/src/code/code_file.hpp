@@ -29,6 +29,8 @@ class code_file {
     /// Returns null unless the real file is an x86-64 ELF file of this size. So a file that a
     /// program has written during the trial has no places. Each file is read once per thread.
     [[nodiscard]] static const code_file* open(const std::string& real_file, std::int64_t bytes);
+    /// The same for any path and size.
+    [[nodiscard]] static const code_file* open(const std::string& path);
     code_file(const code_file&) = delete;
     code_file& operator=(const code_file&) = delete;
     ~code_file();

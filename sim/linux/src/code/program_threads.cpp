@@ -6,12 +6,12 @@
 #include <array>
 #include <charconv>
 #include <cstring>
-#include <filesystem>
 
 #include <partita/runtime/progress.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/hash.hpp>
 
+#include "go_layout.hpp"
 #include "machine/guest_process.hpp"
 #include "output/job_output.hpp"
 #include "runtime_stacks.hpp"
@@ -352,6 +352,12 @@ void program_threads::apply(context& self, const protocol::record& next, std::in
         dump_ += next.data;
     } else if (next.is<protocol::dump_ended>()) {
         end_at_dump(self, next);
+    } else if (next.is<protocol::describe_go>()) {
+        sink(goroutines_.describe(next));
+    } else if (next.is<protocol::goroutine_wait>()) {
+        goroutines_.add(next);
+    } else if (next.is<protocol::goroutines_stuck>()) {
+        goroutines_.note_stuck(self, next.as<protocol::goroutines_stuck>());
     } else if (next.is<protocol::point_entered>()) {
         coverage_.add(next.as<protocol::point_entered>());
     } else if (next.is<protocol::describe_coverage>()) {
@@ -395,10 +401,8 @@ void program_threads::apply(context& self, const protocol::record& next, std::in
 }  // namespace partita::detail
 
 void partita::prepare_places(const std::string& executable) {
-    std::error_code error;
-    const std::filesystem::path path = std::filesystem::canonical(executable, error);
-    const auto bytes = static_cast<std::int64_t>(std::filesystem::file_size(path, error));
-    if (const detail::code_file* const file =
-            error ? nullptr : detail::code_file::open(path, bytes))
-        (void)detail::sites_in(*file);
+    const detail::code_file* const file = detail::code_file::open(executable);
+    if (file == nullptr) return;
+    (void)detail::sites_in(*file);
+    (void)detail::go_layout_of(*file, 0);
 }

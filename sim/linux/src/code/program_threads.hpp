@@ -15,6 +15,7 @@
 #include "call_stack.hpp"
 #include "instructions.hpp"
 #include "machine_coverage.hpp"
+#include "program_goroutines.hpp"
 #include "requests/loopback_reader.hpp"
 
 namespace partita::detail {
@@ -37,6 +38,7 @@ class program_threads {
     void apply(context&, const protocol::record&, std::int64_t uptime, const record_sink&);
     /// The answers to `list_waits` so far.
     [[nodiscard]] std::vector<thread_wait> take_waits() { return std::exchange(waits_, {}); }
+    [[nodiscard]] std::vector<runtime_stack> take_goroutines() { return goroutines_.take_waits(); }
     /// The stack of the position that the guest kernel has sent last.
     [[nodiscard]] std::vector<stack_frame> take_stack();
     /// Null unless a process has crashed.
@@ -76,6 +78,7 @@ class program_threads {
     std::vector<thread_wait> waits_;
     std::optional<crash_backtrace> crash_;
     machine_coverage coverage_;
+    program_goroutines goroutines_;
     requests::loopback_reader loopback_;
     std::string dump_;
 };

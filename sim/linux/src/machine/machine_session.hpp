@@ -184,7 +184,7 @@ class process_actor::session final : public machine_port,
         protocol::append_record(requests_, protocol::list_waits{job});
         std::string last_errors = jobs_.at(job).last_errors();
         run(self);
-        return {threads_->take_waits(), std::move(last_errors)};
+        return {threads_->take_waits(), std::move(last_errors), threads_->take_goroutines()};
     }
 
     std::shared_ptr<const program_failure> failure_of_line() {
@@ -427,7 +427,9 @@ class process_actor::session final : public machine_port,
     [[nodiscard]] protocol::record receive_record() {
         const protocol::record next = watched_ ? watched_->receive() : process_->receive();
         trial_resources* const resources = node_->resources();
-        if (protocol::is_of_coverage(next) || resources == nullptr) return next;
+        if (protocol::is_of_coverage(next) || next.is<protocol::describe_go>() ||
+            resources == nullptr)
+            return next;
         detail::count_work(next, node_->id(), *resources);
         if (!next.is<protocol::idle>()) return next;
         const auto state = next.as<protocol::idle>();

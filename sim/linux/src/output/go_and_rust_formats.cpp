@@ -42,10 +42,26 @@ line_role continues_go_panic(std::string_view line, report_lines) {
         starts_with_any(line, {"goroutine ", "[signal ", "created by ", "...", "runtime stack:"}));
 }
 
+/// After a timeout, Go prints all goroutines, and begins with that of its alarm. Returns the first
+/// test that does not merely wait for other tests, or else the whole report.
+report_lines unfinished_go_test_in(report_lines report) {
+    for (auto begin = report.begin(); begin != report.end(); ++begin) {
+        if (!begin->starts_with("goroutine ")) continue;
+        const report_lines stack{begin + 1, std::find_if(begin, report.end(), is_empty_line)};
+        const auto runs_test = [](const std::string& it) {
+            return it.starts_with("testing.tRunner(");
+        };
+        if (std::ranges::any_of(stack, runs_test) && !stack.front().starts_with("testing."))
+            return stack;
+    }
+    return report;
+}
+
 error_list read_go_panic(report_lines report) {
+    const bool is_timeout = report.front().starts_with("panic: test timed out after ");
     return {{.type = std::string(before(report.front(), ": ")),
              .message = std::string(before(after(report.front(), ": "), " [recovered")),
-             .frames = go_frames(report)}};
+             .frames = go_frames(is_timeout ? unfinished_go_test_in(report) : report)}};
 }
 
 //     WARNING: DATA RACE

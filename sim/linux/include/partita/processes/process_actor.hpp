@@ -217,6 +217,8 @@ struct program_end {
 struct program_status {
     std::vector<thread_wait> threads;  ///< by process, then by age
     std::string last_errors;           ///< `; standard error ends with: ...`, or empty
+    /// Of a test program of Go: those that wait in its own code, the tests first.
+    std::vector<runtime_stack> goroutines{};
 };
 
 /// Attaches a failure to the note that the actor has just made; see trace::attach_failure.

@@ -56,6 +56,19 @@ PARTITA_MESSAGE(runtime_stacks, stacks)
 /// `goroutine 7 stalls in cart.Add (cart.go:12)`, `goroutine 1 waits (chan receive) in ...`.
 [[nodiscard]] std::string to_text(const runtime_stack&);
 
+/// Describes the first few that wait at different places, in this order.
+[[nodiscard]] std::string goroutines_text(const std::vector<runtime_stack>&);
+
+/// A note: a test program of Go exits with 0, and has goroutines that can never continue.
+struct goroutine_leak {
+    std::vector<runtime_stack> goroutines{};  ///< each has a frame, and only those of its own code
+};
+PARTITA_MESSAGE(goroutine_leak, goroutines)
+
+/// Why trials cannot read the goroutines of this test program of Go. Empty if they can, and for
+/// other files.
+[[nodiscard]] std::string unread_goroutines_in(const std::string& executable);
+
 /// Reads the executable now, so that the processes that this one forks need not.
 void prepare_places(const std::string& executable);
 
