@@ -23,8 +23,8 @@ std::vector<goroutine> goroutines_of(const process&, const protocol::go_layout&)
 /// Innermost first. Requires: it waits.
 std::vector<long> return_addresses_of(const goroutine&, const protocol::go_layout&);
 
-/// Whether each thread, apart from the current one, is blocked in a call or has not begun. Otherwise
-/// it may be in the middle of waking a goroutine, which stuck_goroutines() would not see.
+/// Whether each thread but the current one is blocked in a call or has not begun. Otherwise it may
+/// be in the middle of waking a goroutine, which stuck_goroutines() would not see.
 bool is_at_rest(const process&);
 
 /// Those that wait for a channel or for a value of the package `sync`, which neither a global

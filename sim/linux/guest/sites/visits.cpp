@@ -99,6 +99,7 @@ watch_settings& watching() { return visits->settings; }
 void start_sites() {
     set_receiver(protocol::subject::threads, receive_thread_record);
     start_loopback();
+    set_idle_check(check_go_deadlock);
 }
 
 void number_thread(thread& added, bool begins_program) {

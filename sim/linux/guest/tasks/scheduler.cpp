@@ -5,7 +5,6 @@
 #include "../base/heap.hpp"
 #include "../host/link.hpp"
 #include "../host/machine.hpp"
-#include "../sites/go_tests.hpp"
 #include "children.hpp"
 #include "crash_points.hpp"
 #include "gaps.hpp"
@@ -32,6 +31,7 @@ constexpr long short_work_pauses = 96;
 
 struct scheduler_state {
     std::vector<void (*)()> root_work;
+    void (*idle_check)() = [] {};
     thread* current = nullptr;
     std::deque<thread*> runnable;  ///< without the current thread
     long slice = 0;                ///< traps since the last switch
@@ -141,6 +141,8 @@ thread* current_thread() { return scheduler->current; }
 void run_as_root_soon(void (*work)()) {
     if (std::ranges::count(scheduler->root_work, work) == 0) scheduler->root_work.push_back(work);
 }
+
+void set_idle_check(void (*check)()) { scheduler->idle_check = check; }
 
 void run_worker(thread& worker) {
     GUEST_ASSERT(worker.state == thread::phase::waiting && worker.owner == &this_process());
@@ -288,7 +290,7 @@ void switch_thread() {
     take_break_if_busy();
     run_root_work();
     for (long deadline = fire_timers(); state.runnable.empty(); deadline = fire_timers()) {
-        check_go_deadlock();
+        state.idle_check();
         if (skip_to(deadline)) continue;
         state.traps = state.traps_at_last_break = 0;
         const long rest_begin = now();

@@ -42,6 +42,8 @@ bool run_woken_worker();
 /// Calls the function once before any thread continues. Unlike a record's receiver, it may ask()
 /// and use the functions of system calls: it runs as a thread of root that never waits.
 void run_as_root_soon(void (*work)());
+/// Calls the function whenever all threads wait. It must not wake one.
+void set_idle_check(void (*check)());
 
 /// Lets the time of a clock read pass for the current thread.
 void count_clock_read();

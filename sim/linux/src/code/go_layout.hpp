@@ -8,7 +8,7 @@
 namespace partita::detail {
 
 /// Where a test program of Go has its goroutines and its heap, if it is loaded `bias` bytes above
-/// the addresses of its file. Nothing for another program, or if unread_goroutines_in() has a reason.
+/// the addresses of its file. Nothing for another program, or if it cannot be read.
 [[nodiscard]] std::optional<protocol::go_layout> go_layout_of(const code_file&, std::int64_t bias);
 
 /// Empty unless it is a test program of Go whose goroutines cannot be read.
