@@ -12,8 +12,8 @@
 #include <engine/searching/sensitivity.hpp>
 #include <engine/wording/json_report.hpp>
 #include <entrances/suites/failure_words.hpp>
+#include <entrances/suites/runners/missing_checks.hpp>
 #include <entrances/suites/runners/plugin.hpp>
-#include <entrances/suites/runners/race_detectors.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/kind.hpp>
 #include <partita/text/duration.hpp>
@@ -182,23 +182,21 @@ std::vector<std::string> shortfalls_in(const suite_report& report) {
     return lines;
 }
 
-/// A line for each detector that the programs of stable tests lack.
-std::set<std::string> unchecked_races_in(const suite_results& results) {
+/// A line for each check that the programs of tests without a failure lack.
+std::set<std::string> missing_checks_in(const suite_results& results) {
     std::set<std::string> files;
     for (std::size_t index = 0; index < results.suite.tests.size(); ++index) {
         const listed_test& test = results.suite.tests[index];
         const test_record& record = results.progress.records[index];
         // An interpreter may start tools of other languages, which are not under test.
-        if (record.status() != test_status::stable ||
+        if ((record.status() != test_status::stable && record.status() != test_status::leaking) ||
             test.read_report == suites::read_plugin_report)
             continue;
         for (const auto& [path, stamp] : record.stamps) files.insert("./" + path);
     }
     std::set<std::string> lines;
-    for (const std::string& each : files) {
-        if (const std::optional<std::string> remedy = missing_race_detector(each))
-            lines.insert("data races that fail no assertion (" + *remedy + ")");
-    }
+    for (const std::string& each : files)
+        std::ranges::move(missing_checks_of(each), std::inserter(lines, lines.end()));
     return lines;
 }
 
@@ -206,7 +204,7 @@ std::vector<std::string> untried_in(const suite_report& report) {
     if (report.args.runs_once) return {"any fault (--once)"};
     const std::vector<listed_test>& tests = report.results.suite.tests;
     std::vector<std::string> lines = shortfalls_in(report);
-    std::ranges::copy(unchecked_races_in(report.results), std::back_inserter(lines));
+    std::ranges::copy(missing_checks_in(report.results), std::back_inserter(lines));
     if (std::ranges::any_of(
             tests, [](const listed_test& it) { return !it.body.empty() && !it.is_body_guessed; }))
         lines.emplace_back("stalls before a test's own code begins");
@@ -325,32 +323,67 @@ std::string names_text(const std::string& label, std::vector<std::string> names)
     return wrapped(label + ": " + legible(joined(names)));
 }
 
+bool shares_cause(const test_row& one, const test_row& other) {
+    if (one.status != other.status || one.failures.size() != 1 || other.failures.size() != 1)
+        return false;
+    const failure_row& left = one.failures.front();
+    const failure_row& right = other.failures.front();
+    if (left.other_tests || right.other_tests || left.was_stored != right.was_stored) return false;
+    return one.status == test_status::unsupported
+               ? left.because == right.because
+               : fail_at_same_lines(left.violation, right.violation);
+}
+
+/// `others` are further tests with its cause.
+std::string row_text(const suite_report& report, const test_row& row,
+                     std::vector<std::string> others) {
+    constexpr std::size_t failures_max = 3;
+    std::string text = status_text(report, row.status) + ": " + legible(row.name) + "\n";
+    for (std::size_t index = 0; index < std::min(row.failures.size(), failures_max); ++index) {
+        const failure_row& each = row.failures[index];
+        if (index != 0) text += "  also " + status_text(report, each.status) + ":\n";
+        text += failure_text(each);
+    }
+    if (row.failures.size() > failures_max)
+        text +=
+            "  and " + grouped(row.failures.size() - failures_max) + " more, which --json has\n";
+    return text + names_text("  with the same cause", std::move(others)) + "\n";
+}
+
+/// Requires: the worst come last. Each cause is shown with its worst row.
+std::string rows_text(const suite_report& report, const std::vector<test_row>& rows) {
+    std::vector<std::pair<const test_row*, std::vector<std::string>>> causes;
+    for (auto row = rows.rbegin(); row != rows.rend(); ++row) {
+        if (row->failures.empty()) continue;
+        const auto cause = std::ranges::find_if(
+            causes, [&](const auto& it) { return shares_cause(*it.first, *row); });
+        if (cause == causes.end()) {
+            causes.push_back({&*row, {}});
+        } else {
+            cause->second.push_back(row->name);
+        }
+    }
+    std::ranges::reverse(causes);
+    std::string text;
+    for (auto& [row, others] : causes) {
+        std::ranges::reverse(others);
+        text += row_text(report, *row, std::move(others));
+    }
+    return text;
+}
+
 }  // namespace
 
 std::string suite_report::as_text() const {
-    constexpr std::size_t failures_max = 3;
     std::vector<test_row> rows = rows_of(*this);
     // The worst come last, next to the summary.
     std::ranges::stable_sort(rows, std::greater{}, [](const test_row& it) {
         const bool has_delay = it.status == test_status::sensitive;
         return std::pair(it.status, has_delay ? it.failures.front().delay_min_us : std::nullopt);
     });
-    std::string text;
+    std::string text = rows_text(*this, rows);
     std::map<test_status, std::uint64_t> counts;
-    for (const test_row& row : rows) {
-        ++counts[row.status];
-        if (row.failures.empty()) continue;
-        text += status_text(*this, row.status) + ": " + legible(row.name) + "\n";
-        for (std::size_t index = 0; index < std::min(row.failures.size(), failures_max); ++index) {
-            const failure_row& each = row.failures[index];
-            if (index != 0) text += "  also " + status_text(*this, each.status) + ":\n";
-            text += failure_text(each);
-        }
-        if (row.failures.size() > failures_max)
-            text += "  and " + grouped(row.failures.size() - failures_max) +
-                    " more, which --json has\n";
-        text += "\n";
-    }
+    for (const test_row& row : rows) ++counts[row.status];
     const suite_totals totals = totals_of(*this);
     text +=
         names_text("fixed", totals.fixed) + names_text("stored failures are stale", totals.stale);
@@ -429,7 +462,8 @@ std::string suite_report::as_junit() const {
         if (row.status <= test_status::flaky) {
             entry.outcome = junit_case::result::failed;
         } else if (row.status != test_status::stable && row.status != test_status::sensitive &&
-                   row.status != test_status::order_dependent) {
+                   row.status != test_status::order_dependent &&
+                   row.status != test_status::leaking) {
             entry.outcome = junit_case::result::skipped;
         }
     }

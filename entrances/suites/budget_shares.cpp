@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <bit>
 #include <chrono>
-#include <iterator>
 
 namespace partita::engine {
 namespace {
@@ -47,7 +46,7 @@ bool budget_shares::needs_time(entry each) const {
            effort_of(each).trials < settings_.trials_max &&
            (is_partly_supported || status == test_status::stable ||
             status == test_status::not_searched || status == test_status::sensitive ||
-            status == test_status::order_dependent ||
+            status == test_status::order_dependent || status == test_status::leaking ||
             (status == test_status::flaky && has_more_to_find));
 }
 
@@ -70,8 +69,10 @@ double budget_shares::weight_of(entry each) const {
 /// The search of a test first repeats the first run, and then surveys it.
 double budget_shares::seconds_min_of(entry each) const {
     constexpr double runs = 4;
-    if (tests_[each.first].is_whole_group) return 2 * survey_seconds_;
-    return survey_seconds_ + runs * in_seconds(records_[each.first].first_time);
+    const double run_seconds = in_seconds(records_[each.first].first_time);
+    if (!tests_[each.first].is_whole_group) return survey_seconds_ + runs * run_seconds;
+    // An order runs all tests of the group.
+    return 2 * survey_seconds_ + (each.second == search_kind::orders ? run_seconds : 0);
 }
 
 void budget_shares::enqueue(entry each) {
@@ -89,25 +90,6 @@ void budget_shares::leave(entry each, double seconds) {
     seconds_ -= seconds;
 }
 
-// Findings make turns overrun, so the lightest tests would often get none. But a short
-// search tells much about them, so they may have a part of the time out of turn.
-budget_shares::entry budget_shares::take_next() {
-    constexpr double light_part = 0.25;
-    const auto is_new = [&](const auto& it) {
-        return it.second.second != search_kind::without_body &&
-               effort_of(it.second).searches == 0 && needs_time(it.second);
-    };
-    auto next = waiting_.begin();
-    if (light_seconds_ < light_part * all_seconds_) {
-        const auto lightest = std::find_if(waiting_.rbegin(), waiting_.rend(), is_new);
-        if (lightest != waiting_.rend()) {
-            next = std::prev(lightest.base());
-            out_of_turn_.insert(next->second);
-        }
-    }
-    return waiting_.extract(next).value().second;
-}
-
 // Each search begins again, so a few long ones do more than many short ones. But a short first one
 // soon shows the failures, and which tests need no more time.
 std::optional<test_turn> budget_shares::take(duration time_left) {
@@ -122,15 +104,18 @@ std::optional<test_turn> budget_shares::take(duration time_left) {
         leave(failed, in_seconds(effort_of(failed).time));
     }
     if (waiting_.empty()) return std::nullopt;
-    const entry next = take_next();
+    const entry next = waiting_.extract(waiting_.begin()).value().second;
     const search_effort& effort = effort_of(next);
+    const bool has_opened =
+        next.second == search_kind::usual && records_[next.first].opening_time != duration{0};
+    const std::uint64_t searches = effort.searches - (has_opened ? 1 : 0);
     const double spent = in_seconds(effort.time);
     taken_[next] = spent;
     const auto at_once = static_cast<double>(std::min(weights_by_entry_.size(), settings_.jobs));
     double seconds =
         (seconds_ + at_once * in_seconds(time_left)) * weights_by_entry_.at(next) / weights_ -
         spent;
-    if (effort.searches == 0) {
+    if (searches == 0) {
         const double for_all_delays = useful_runs * in_seconds(records_[next.first].first_time);
         seconds = std::min(
             seconds, std::max(std::min(seconds / first_part, first_seconds_max), for_all_delays));
@@ -142,7 +127,7 @@ std::optional<test_turn> budget_shares::take(duration time_left) {
                                records_[next.first].traits.wakeups == 0 && effort.searches == 0;
     const std::uint64_t trials = is_sequential
                                      ? first_sequential_trials
-                                     : first_trials << 2 * std::min(effort.searches, growths_max);
+                                     : first_trials << 2 * std::min(searches, growths_max);
     return test_turn{
         .test = next.first,
         .kind = next.second,
@@ -158,7 +143,6 @@ std::optional<test_turn> budget_shares::take(duration time_left) {
 void budget_shares::give_back(const test_turn& turn) {
     const entry each{turn.test, turn.kind};
     const double before = taken_.extract(each).mapped();
-    const double used = in_seconds(effort_of(each).time) - before;
     // A turn that ends before its first fault is lost, so the next ones get more time.
     constexpr double survey_seconds_max = 10;
     constexpr double growth = 1.5;
@@ -166,8 +150,6 @@ void budget_shares::give_back(const test_turn& turn) {
         records_[turn.test].status() == test_status::not_searched)
         survey_seconds_ = std::min(growth * survey_seconds_, survey_seconds_max);
     leave(each, before);
-    all_seconds_ += used;
-    if (out_of_turn_.erase(each) != 0) light_seconds_ += used;
     enqueue(each);
 }
 

@@ -49,8 +49,6 @@ class budget_shares {
     [[nodiscard]] double seconds_min_of(entry) const;
     void enqueue(entry);
     void leave(entry, double seconds);
-    /// Requires: one is waiting.
-    [[nodiscard]] entry take_next();
 
     const std::vector<listed_test>& tests_;
     const std::vector<test_record>& records_;
@@ -63,9 +61,6 @@ class budget_shares {
     double weights_ = 0;
     double seconds_ = 0;
     std::map<entry, double> taken_;  // with the seconds that each had before
-    std::set<entry> out_of_turn_;    // among those
-    double all_seconds_ = 0;         // of the turns that have ended
-    double light_seconds_ = 0;       // of those out of turn
     double survey_seconds_ = 0.5;    // an estimate, which grows if it was too small
 };
 

@@ -1,6 +1,7 @@
 #include <entrances/suites/failure_words.hpp>
 
 #include <algorithm>
+#include <array>
 #include <set>
 #include <string_view>
 #include <variant>
@@ -87,7 +88,43 @@ std::string company_text(const schedule& input, test_status status) {
     return status == test_status::failing ? "fails in the whole command, but not alone" : "";
 }
 
+/// Go prints a test's log like its errors, so only the source tells them apart.
+bool is_go_log_line(const reported_error& error) {
+    constexpr auto calls = std::to_array<std::string_view>({".Log(", ".Logf("});
+    return error.format == "go test" && !error.frames.empty() &&
+           std::ranges::any_of(calls, [&](std::string_view it) {
+               return error.frames.front().statement.find(it) != std::string::npos;
+           });
+}
+
+/// Without the log of a test of Go, unless it has nothing else.
+std::vector<reported_error> causes_in(const program_failure& failure) {
+    std::vector<reported_error> errors = failure.errors;
+    if (!std::ranges::all_of(errors, is_go_log_line)) std::erase_if(errors, is_go_log_line);
+    return errors;
+}
+
+/// Empty unless each error has a line of the source.
+std::set<std::string> failing_lines_of(const violation& problem) {
+    if (!problem.failure) return {};
+    std::set<std::string> lines;
+    for (const reported_error& error : causes_in(*problem.failure)) {
+        if (error.frames.empty() || error.frames.front().line == 0) return {};
+        const source_place& place = error.frames.front();
+        lines.insert(joined(std::array{place.file, std::to_string(place.line), place.statement,
+                                       error.type, stable_words(error.message)},
+                            "\n"));
+    }
+    return lines;
+}
+
 }  // namespace
+
+bool fail_at_same_lines(const violation& one, const violation& other) {
+    if (one.kind != other.kind) return false;
+    const std::set<std::string> lines = failing_lines_of(one);
+    return !lines.empty() && lines == failing_lines_of(other);
+}
 
 std::string reason_of(const test_failure& found) {
     const violation& problem = found.report.violation.value();
@@ -96,7 +133,7 @@ std::string reason_of(const test_failure& found) {
                             kind_of(problem) == violation_kind::program_failed;
     if (!has_errors) return problem.explanation;
     // The row has the name of the test, so only those of its subtests and of others are news.
-    std::vector<reported_error> errors = problem.failure->errors;
+    std::vector<reported_error> errors = causes_in(*problem.failure);
     const auto test = test_of(found.schedule);
     // Only the first few are printed.
     const auto is_own = [&](const reported_error& it) {
@@ -118,6 +155,10 @@ std::string condition_of(const test_failure& found) {
     const std::string faults = faults_text(found);
     if (!company.empty()) return company + (faults.empty() ? "" : "; it " + faults);
     if (found.status == test_status::failing) return "";
+    if (found.status == test_status::leaking) {
+        return found.delay_min == duration{0} ? ""
+                                              : "needs a delay of " + delay_text(found.delay_min);
+    }
     return faults.empty() ? chance_text(found.schedule) : faults;
 }
 

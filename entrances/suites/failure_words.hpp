@@ -14,5 +14,7 @@ namespace partita::engine {
 [[nodiscard]] std::string condition_of(const test_failure&);
 /// The runner's own command that shows a failure of several tests on the user's computer.
 [[nodiscard]] std::optional<std::string> own_command_of(const listed_test&, const test_failure&);
+/// Whether the failures of two tests have the same errors, at the same lines of the source.
+[[nodiscard]] bool fail_at_same_lines(const violation&, const violation&);
 
 }  // namespace partita::engine

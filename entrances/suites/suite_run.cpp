@@ -11,10 +11,13 @@
 #include <engine/wording/failure.hpp>
 #include <entrances/suites/budget_shares.hpp>
 #include <entrances/suites/failure_keeper.hpp>
+#include <entrances/suites/first_round.hpp>
 #include <entrances/suites/first_run.hpp>
 #include <entrances/suites/group_search.hpp>
+#include <entrances/suites/unreached_file.hpp>
 #include <partita/schedules/excuses.hpp>
 #include <partita/text/duration.hpp>
+#include <partita/text/number.hpp>
 #include <partita/text/own_program.hpp>
 #include <partita/text/shell_words.hpp>
 #include <partita/trials/violation_kinds.hpp>
@@ -49,7 +52,7 @@ std::string identity_of(const suite_limits& limits, const test_suite& suite) {
     return text;
 }
 
-class suite_run {
+class suite_run final : private round_tasks {
    public:
     suite_run(const suite_context& context, test_suite suite, const suite_limits& limits,
               const suite_listener& listener)
@@ -74,8 +77,7 @@ class suite_run {
         // The turns of a test share its start, as do tests with one command. All share one budget
         // of memory.
         const auto machines = warm_scope::include(example_subject().app, limits_.isolation.jobs);
-        run_groups();
-        run_each_once();
+        run_first_round();
         if (!limits_.runs_once) search();
         drop_explained_gaps();
         results_.is_interrupted = interruptions::came() != 0;
@@ -86,7 +88,7 @@ class suite_run {
    private:
     // ---- tasks ----
 
-    [[nodiscard]] duration time_left() const {
+    [[nodiscard]] duration time_left() const override {
         return limits_.budget ? *limits_.budget - (suite_clock::now() - start_)
                               : duration(24h * 365);
     }
@@ -95,7 +97,7 @@ class suite_run {
         return interruptions::came() == 0 && time_left() > duration{0};
     }
 
-    void wait() {
+    void wait() override {
         pool_.wait();
         listener_.on_wait(results_, suite_clock::now() - start_);
     }
@@ -104,8 +106,9 @@ class suite_run {
         while (pool_.size() > running) wait();
     }
 
-    void wait_for_free_job() {
+    bool await_job() override {
         while (pool_.size() >= limits_.isolation.jobs || !pool_.has_room()) wait();
+        return may_start();
     }
 
     /// How a task has ended, with its result unless it was stopped first or has died.
@@ -251,12 +254,20 @@ class suite_run {
         if (record.has_run) save(index);
     }
 
-    /// `time_max` is what it may take at all, and `share` what the budget leaves for it now.
-    void start_first_run(std::size_t index, duration time_max, duration share) {
+    void start_run(std::size_t index, duration time_max, duration share,
+                   std::function<void()> done) override {
         start([&] { return first_run(index); }, suite_clock::now() + std::min(time_max, share),
-              [this, index, is_final = time_max <= share](const ended_task& it) {
+              [this, index, is_final = time_max <= share, done](const ended_task& it) {
                   take_first_run(index, it, is_final);
+                  done();
               });
+    }
+
+    void start_opening(const test_turn& turn, std::function<void()> done) override {
+        start_turn(turn, suite_clock::now() + time_left(), [this, test = turn.test, done] {
+            records_[test].opening_time = records_[test].effort(search_kind::usual).time;
+            done();
+        });
     }
 
     /// With --once, a test that has passed in its group need not run alone.
@@ -275,57 +286,30 @@ class suite_run {
         }
     }
 
-    /// The user's command comes first, because nothing holds if that fails.
-    void run_groups() {
-        // An explanation takes tens of trials.
-        constexpr int runs_max = 4;
-        std::map<const test_group*, std::int64_t> sizes;
-        for (const listed_test& each : tests_) {
-            const bool has_all = each.group && !each.group->programs.empty();
-            sizes[each.group.get()] += has_all ? std::ssize(tests_) : 1;
-        }
+    void run_first_round() {
+        first_round::settings settings{.jobs = limits_.isolation.jobs,
+                                       .has_budget = limits_.budget.has_value(),
+                                       .runs_once = limits_.runs_once,
+                                       .trials_max = limits_.trials_max.value_or(UINT64_MAX),
+                                       .run_time_max = first_time_max()};
         for (std::size_t index = 0; index < tests_.size(); ++index) {
-            if (!tests_[index].is_whole_group || records_[index].has_run) continue;
-            wait_for_free_job();
-            if (!may_start()) break;
-            // Its tests take at least as long again when they run alone.
-            const duration share =
-                std::max<duration>(time_left() / (limits_.runs_once ? 1 : 2), overtime_min);
-            start_first_run(index,
-                            runs_max * (first_time_max() + sizes[tests_[index].group.get()] * 1s),
-                            share);
+            if (!keeper_.stored_for(tests_[index]).empty()) settings.stored.insert(index);
         }
-        if (!limits_.runs_once) return;
-        wait_until_at_most(0);
-        adopt_group_reports();
-    }
-
-    /// The tests with stored failures come first. With a budget, a test that takes long is put off,
-    /// so that it cannot take the time of the others.
-    void run_each_once() {
-        constexpr int replays_per_run = 5;
-        constexpr int parts_at_first = 10;
-        const duration first_share = std::max<duration>(time_left() / parts_at_first, 10s);
-        enum class pass { stored, quick, slow };
-        for (const pass each : {pass::stored, pass::quick, pass::slow}) {
-            if (each == pass::slow) wait_until_at_most(0);
-            const duration slow_end = time_left() / 2;
-            for (std::size_t index = 0; index < tests_.size(); ++index) {
-                const bool has_stored = !keeper_.stored_for(tests_[index]).empty();
-                if (records_[index].has_run || tests_[index].is_whole_group ||
-                    has_stored != (each == pass::stored))
-                    continue;
-                wait_for_free_job();
-                const duration share = has_stored            ? time_left() + overtime_min
-                                       : each == pass::quick ? std::min(first_share, time_left())
-                                                             : time_left() - slow_end;
-                if (!may_start() || (each == pass::slow && share <= first_share)) break;
-                start_first_run(index, first_time_max() * (has_stored ? replays_per_run : 1),
-                                share);
-            }
+        if (!limits_.runs_once) settings.unreached = load_unreached(tests_);
+        first_round round(*this, tests_, records_, std::move(settings));
+        if (limits_.runs_once) {
+            round.run_groups();
+            adopt_group_reports();
         }
-        wait_until_at_most(0);
+        round.run();
         repeat_early_skips();
+        if (limits_.runs_once || interruptions::came() != 0) return;
+        const std::set<std::size_t> unreached = round.unreached();
+        save_unreached(tests_, unreached);
+        if (!unreached.empty())
+            results_.suite.notes.push_back("the next run begins with " +
+                                           counted(unreached.size(), "test") +
+                                           " that this one has not reached");
     }
 
     /// A test that is skipped alone may have run before its group had shown that it can pass.
@@ -335,9 +319,8 @@ class suite_run {
             if (report == nullptr || !records_[index].is_skipped ||
                 !report->passed.contains(tests_[index].member_name))
                 continue;
-            wait_for_free_job();
             records_[index] = {};
-            if (may_start()) start_first_run(index, first_time_max(), time_left());
+            if (await_job()) start_run(index, first_time_max(), time_left(), [] {});
         }
         wait_until_at_most(0);
     }
@@ -404,7 +387,11 @@ class suite_run {
             .keeps_going = limits_.keeps_going,
             .traits = record.traits,
             .ignores_body = turn.kind == search_kind::without_body,
-            .is_first = is_first};
+            .is_first = is_first,
+            .lists_leak = !test.is_whole_group &&
+                          std::ranges::none_of(record.failures, [](const kept_failure& it) {
+                              return it.found.status == test_status::leaking;
+                          })};
         if (test.is_whole_group) return keep(search_group(turn, limits, isolation), turn.test);
         const listed_test form = searched_form_of(test, record.traits, tests_, context_);
         return keep(search_of(form, isolation).search(limits), turn.test);
@@ -442,11 +429,27 @@ class suite_run {
         return context_.subject_of({.runner = "", .name = "", .command = {"true"}}, {});
     }
 
+    /// A finding may take it beyond its time, but not far beyond `end`.
+    void start_turn(const test_turn& turn, suite_clock::time_point end,
+                    const std::function<void()>& done) {
+        prepare_executable(tests_[turn.test]);
+        // A repetition starts the runner again, so tests that share a start have only one.
+        const bool is_first = turn.kind == search_kind::usual &&
+                              repeated_commands_.insert(tests_[turn.test].command).second;
+        start([&] { return search_turn(turn, is_first); },
+              std::min(suite_clock::now() + 2 * turn.time + 4 * overtime_min, end + overtime_min),
+              [this, turn, done](const ended_task& it) {
+                  take_turn(turn, it);
+                  done();
+              });
+    }
+
     void search() {
         constexpr duration turn_min = 100ms;
         if (!may_start()) return;
         duration searched{0};
-        for (const test_record& each : records_) searched += each.time() - each.first_time;
+        for (const test_record& each : records_)
+            searched += each.time() - each.first_time - each.opening_time;
         const suite_clock::time_point end =
             suite_clock::now() +
             (limits_.budget || limits_.trials_max
@@ -471,19 +474,11 @@ class suite_run {
                 wait_until_at_most(pool_.size() - 1);
                 continue;
             }
-            prepare_executable(tests_[turn->test]);
             jobs += turn->jobs;
-            // A repetition starts the runner again, so tests that share a start have only one.
-            const bool is_first = turn->kind == search_kind::usual &&
-                                  repeated_commands_.insert(tests_[turn->test].command).second;
-            start([&] { return search_turn(*turn, is_first); },
-                  std::min(suite_clock::now() + 2 * turn->time + 4 * overtime_min,
-                           end + overtime_min),
-                  [&, own = *turn](const ended_task& it) {
-                      jobs -= own.jobs;
-                      take_turn(own, it);
-                      shares.give_back(own);
-                  });
+            start_turn(*turn, end, [&, own = *turn] {
+                jobs -= own.jobs;
+                shares.give_back(own);
+            });
         }
         wait_until_at_most(0);
     }

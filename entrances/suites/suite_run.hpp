@@ -22,7 +22,7 @@ struct suite_limits {
     std::string identity{};
 };
 
-/// Without a budget or a bound of trials, the searches have this long after the first runs.
+/// Without a budget or a bound of trials, the searches have this long after the first round.
 inline constexpr std::chrono::minutes suite_search_time_usual{3};
 
 struct suite_results {

@@ -17,12 +17,14 @@ bool has_same_cause(const test_failure& one, const test_failure& other) {
 }  // namespace
 
 test_status test_record::status() const {
-    if (!failures.empty()) return failures.front().found.status;
+    if (!failures.empty() && failures.front().found.status != test_status::leaking)
+        return failures.front().found.status;
     if (!has_run) return test_status::not_run;
     if (is_skipped) return test_status::skipped;
     const bool was_searched =
         !kinds.empty() || std::ranges::any_of(efforts, &search_effort::is_saturated);
-    return needs_search && !was_searched ? test_status::not_searched : test_status::stable;
+    if (needs_search && !was_searched) return test_status::not_searched;
+    return failures.empty() ? test_status::stable : test_status::leaking;
 }
 
 duration test_record::time() const {

@@ -45,6 +45,7 @@ struct test_record {
     duration first_time{0};    ///< real, of its first run
     input_files stamps{};      ///< of the project's files that this has read
     std::array<search_effort, search_kinds> efforts{};
+    duration opening_time{0};  ///< the part of the usual effort that first_round has given it
     std::uint64_t trials = 0;
     std::uint64_t inconclusive = 0;
     duration delay_reached{0};
@@ -71,7 +72,7 @@ struct test_record {
     void add(kept_failure);
 };
 PARTITA_MESSAGE(test_record, has_run, is_skipped, needs_search, traits, reported, first_time,
-                stamps, efforts, trials, inconclusive, delay_reached, kinds, shortfalls,
-                fixed_failures, stale_ids, failures, excuses)
+                stamps, efforts, opening_time, trials, inconclusive, delay_reached, kinds,
+                shortfalls, fixed_failures, stale_ids, failures, excuses)
 
 }  // namespace partita::engine

@@ -21,10 +21,9 @@
 #include <partita/workers/interruptions.hpp>
 
 std::string_view partita::to_text(test_status status) {
-    constexpr std::array<std::string_view, 9> names{
-        "always failing",   "flaky",   "not supported", "sensitive to time",
-        "depends on order", "not run", "not searched",  "stable",
-        "skipped"};
+    constexpr auto names = std::to_array<std::string_view>(
+        {"always failing", "flaky", "not supported", "sensitive to time", "depends on order",
+         "leaks goroutines", "not run", "not searched", "stable", "skipped"});
     return names.at(static_cast<std::size_t>(status));
 }
 
@@ -260,6 +259,25 @@ test_findings test_search::run_once(bool tries_other_seeds) const {
     return findings;
 }
 
+void test_search::add_leak(const subject& target, test_findings& findings) const {
+    const std::vector<excused_trials>& entries = findings.excuses.entries;
+    const auto leak = std::ranges::find(entries, excuse::goroutine_leak, &excused_trials::id);
+    if (leak == entries.end()) return;
+    schedule strict = leak->example;
+    strict.application.parameters[std::string(no_excuse_parameter)] = to_text(leak->id);
+    try {
+        process_runner trials(target.app, {}, isolation_);
+        const outcome first = run_warm(target.app, strict, isolation_);
+        if (!has_kind(first, violation_kind::deadlock)) return;
+        const shrink_outcome least = with_least_delay(strict, first, trials);
+        findings.failures.push_back(
+            failure_with(test_status::leaking, least.smallest, least.report));
+        findings.failures.back().delay_min = delay_of(least.smallest);
+    } catch (const interrupted&) {
+        // The excuse still names it.
+    }
+}
+
 /// A fix may leave a timeout that the stored stalls are long enough to miss.
 test_failure test_search::measured_again(const subject& target,
                                          const replay_outcome& outcome) const {
@@ -367,6 +385,7 @@ test_findings test_search::search(const test_search_limits& limits) const {
         add(test_status::flaky, each.shrunk, each.delay_min, each.sleep);
     for (const sensitive_failure& each : result.sensitive_to_time)
         add(test_status::sensitive, each.least, std::nullopt, each.sleep);
+    if (limits.lists_leak) add_leak(target, findings);
     return findings;
 }
 

@@ -26,6 +26,7 @@ enum class test_status : std::uint8_t {
     unsupported,
     sensitive,
     order_dependent,
+    leaking,
     not_run,
     not_searched,
     stable,
@@ -104,6 +105,7 @@ struct test_search_limits {
     test_traits traits{};
     bool ignores_body = false;  ///< see listed_test::is_body_guessed
     bool is_first = true;       ///< only the first search of a test runs its first trial twice
+    bool lists_leak = false;    ///< as a failure; otherwise it is only an excuse
 };
 
 /// A trial without faults.
@@ -139,6 +141,8 @@ class test_search {
 
    private:
     [[nodiscard]] test_failure measured_again(const subject&, const replay_outcome&) const;
+    /// Adds a row if a trial of the findings has had the excuse goroutine_leak.
+    void add_leak(const subject&, test_findings&) const;
 
     [[nodiscard]] std::vector<stored_schedule> present_entries(const subject&) const;
     [[nodiscard]] bool count_if_old(const schedule&, const trial_report&, excuse_counts&) const;

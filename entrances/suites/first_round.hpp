@@ -1,0 +1,85 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <set>
+#include <vector>
+
+#include <entrances/suites/budget_shares.hpp>
+
+namespace partita::engine {
+
+/// Runs the tasks of a first_round. When `done` is called, the test's record has the results.
+class round_tasks {
+   public:
+    virtual ~round_tasks() = default;
+    /// Of the budget. Without one, it is constant and very long.
+    [[nodiscard]] virtual duration time_left() const = 0;
+    /// Waits for a free job. Returns whether a task may still start.
+    virtual bool await_job() = 0;
+    /// Waits for a moment, or until a task ends.
+    virtual void wait() = 0;
+    /// A run that needs more than `time_max` is not supported. One that needs more than `share`
+    /// only has no result.
+    virtual void start_run(std::size_t test, duration time_max, duration share,
+                           std::function<void()> done) = 0;
+    virtual void start_opening(const test_turn&, std::function<void()> done) = 0;
+};
+
+/// All that precedes budget_shares. Each group and each test runs once, and each quick test gets
+/// its *opening*, a search of about 30 trials. What is slow is put off until these are done.
+class first_round {
+   public:
+    struct settings {
+        std::size_t jobs = 1;
+        bool has_budget = false;
+        bool runs_once = false;
+        std::uint64_t trials_max = UINT64_MAX;  ///< of each test
+        duration run_time_max{0};               ///< of one test
+        std::set<std::size_t> stored{};         ///< the tests that have stored failures
+        std::set<std::size_t> unreached{};      ///< by the previous command; they come first
+    };
+
+    /// All arguments but the last must outlive this.
+    first_round(round_tasks&, const std::vector<listed_test>&, const std::vector<test_record>&,
+                settings);
+
+    /// Both return when their tasks have ended.
+    void run_groups();
+    void run();
+
+    /// The tests with which the next command should begin. Call after run().
+    [[nodiscard]] std::set<std::size_t> unreached() const;
+
+   private:
+    using test_list = std::vector<std::size_t>;
+    /// Each lets a run take longer than the one before.
+    enum class pass : std::uint8_t { quick, usual, slow };
+
+    [[nodiscard]] bool has_openings() const;
+    [[nodiscard]] bool needs_run(std::size_t test, bool is_group) const;
+    [[nodiscard]] bool needs_opening(std::size_t test) const;
+    [[nodiscard]] duration median_time() const;
+    void await_runs(bool includes_groups);
+    void start_run(std::size_t test, duration time_max, duration share, pass);
+    void start_groups(const test_list&, pass);
+    void start_stored();
+    void start_tests(const test_list&, pass);
+    void start_opening(std::size_t test);
+    void run_part(const test_list&);
+
+    round_tasks& tasks_;
+    const std::vector<listed_test>& tests_;
+    const std::vector<test_record>& records_;
+    settings settings_;
+    std::set<std::size_t> running_;       // their first runs
+    std::set<std::size_t> opening_;       // that have not ended
+    std::set<std::size_t> out_of_time_;   // have had all the time that they can get
+    std::deque<std::size_t> concurrent_;  // have run, and wait for their opening
+    std::deque<duration> recent_times_;   // of the tests that have ended in the quick pass
+    duration opening_time_{0};            // of all jobs
+};
+
+}  // namespace partita::engine
