@@ -5,6 +5,7 @@ check_runners.py has the contract that all runners keep.
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import subprocess
@@ -12,7 +13,7 @@ import time
 import unittest
 import xml.etree.ElementTree as xml
 
-from case import PARTITA
+from case import PARTITA, ROOT
 from cluster_case import write
 from suite_case import SuiteCase
 
@@ -255,6 +256,36 @@ class Results(ListedCase):
                       ["--once", "--seed=1", "--", "true"], ["--", "go", "test", "./none"]):
             with self.subTest(words):
                 self.assertEqual(self.partita("test", *words, code=2).count("\n"), 1)
+
+
+class Advice(ListedCase):
+    # What the rows and `not tried` recommend, in addition to the options of the excuses.
+    OPTIONS = ["--kinds kill,freeze,reset", "--set recovers=1h", "--watchdog 1m", "--keep-going",
+               "--budget 2s", "--delay-max 200ms", "--set no-excuse=all"]
+    # Their excuses do not occur in a suite.
+    OF_OTHER_ENTRANCES = {"--set disk-exits=fail", "--set setup-sync=off", "--first-start",
+                          "--first-id 1", "--set clocks=equal"}
+
+    def test_each_option_that_a_result_can_recommend_gives_a_verdict(self):
+        self.build("-DFIXED")
+        table = (ROOT / "schedules/src/excuses.cpp").read_text()
+        options = set(re.findall(r'"(--[^"]+)"}', table)) - self.OF_OTHER_ENTRANCES
+        self.assertIn("--delay-max off", options)
+        for each in sorted(options) + self.OPTIONS:
+            with self.subTest(each):
+                tests = self.search(*each.split(), *self.listed("booking"), code=0, trials=40)
+                self.assert_statuses(tests, {"booking": "stable"})
+
+
+class Budget(ListedCase):
+    def test_a_run_begins_with_the_tests_that_the_last_one_has_not_reached(self):
+        self.build()
+        note = "the next run begins with 1 test"
+        self.assertIn(note, self.text("test", "--budget=1ms", *self.listed("start"), code=4))
+        unreached = pathlib.Path(".partita/unreached")
+        self.assertEqual(len(unreached.read_text().split()), 1)
+        self.assertNotIn(note, self.text("test", *self.listed("wrong", "start"), code=1))
+        self.assertEqual(unreached.read_text(), "")
 
 
 class StoredFailures(ListedCase):
