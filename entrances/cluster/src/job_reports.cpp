@@ -31,6 +31,20 @@ std::string routine_key(std::string_view line) {
         .append(line.substr(line.size() - std::min(line.size(), end_bytes)));
 }
 
+/// Goroutines say more than the threads of Go that wait for work.
+std::string status_text(const program_status& status) {
+    const auto first = std::ranges::find(status.threads, 1U, &thread_wait::thread);
+    if (status.goroutines.empty() || first == status.threads.end())
+        return waits_text(status.threads) + status.last_errors;
+    std::vector<thread_wait> threads = status.threads;
+    std::erase_if(threads, [&](const thread_wait& it) {
+        return it.program == first->program &&
+               (it.call == "futex" || it.call == "nanosleep" || it.call.starts_with("epoll_"));
+    });
+    return goroutines_text(status.goroutines) +
+           (threads.empty() ? "" : "; " + waits_text(threads)) + status.last_errors;
+}
+
 }  // namespace
 
 void keep_last_output(std::deque<std::string>& last_output, output_stream stream,
@@ -130,10 +144,7 @@ void note_waits(context& self, program_status status) {
     std::ranges::stable_sort(threads, {}, [](const thread_wait& it) {
         return std::pair(it.subject.empty(), it.has_timeout);
     });
-    // The threads of Go only wait for work.
-    const std::string text =
-        (status.goroutines.empty() ? waits_text(threads) : goroutines_text(status.goroutines)) +
-        status.last_errors;
+    const std::string text = status_text(status);
     const bool has_timeout = std::ranges::any_of(threads, &thread_wait::has_timeout);
     if (!has_timeout && !threads.empty() &&
         std::ranges::none_of(threads, &thread_wait::awaits_input)) {

@@ -24,6 +24,7 @@ struct go_layout {
     std::int64_t heap = 0;          ///< the allocator's state
     std::int64_t wait_reasons = 0;  ///< an array of strings
     std::int64_t finalizers = 0;    ///< the first of the blocks of those that are due
+    std::int64_t cleanups = 0;      ///< the same for clean-ups; 0 before Go 1.25
     std::int64_t module = 0;        ///< describes the executable
     std::int64_t data = 0;
     std::int64_t data_end = 0;
@@ -35,7 +36,9 @@ struct go_layout {
     // Offsets of members. go_layout.cpp has their names in Go.
     std::int64_t heap_spans = 0;
     std::int64_t module_next = 0;
+    std::int64_t cleanups_next = 0;
     std::int64_t goroutine_id = 0;
+    std::int64_t goroutine_thread = 0;
     std::int64_t goroutine_status = 0;
     std::int64_t goroutine_reason = 0;
     std::int64_t goroutine_stack = 0;

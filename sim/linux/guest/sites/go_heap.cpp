@@ -17,7 +17,8 @@ std::vector<long> words_of_slice(long address) {
     return words_in(first, first + word_bytes * value_at(address + word_bytes));
 }
 
-heap::heap(const protocol::go_layout& layout) : layout_(layout) {
+heap::heap(const protocol::go_layout& layout)
+    : layout_(layout), scanned_bytes_(layout.data_end - layout.data + layout.bss_end - layout.bss) {
     constexpr long go_page_bytes = 8'192;
     constexpr std::uint8_t in_use = 1;  // stacks have another state
     std::size_t objects = 0;
@@ -91,17 +92,26 @@ void heap::reach_specials(const span& owner) {
     }
 }
 
+/// The runtime keeps the calls that are due in a list of blocks outside the heap.
+void heap::reach_blocks(long list, const block_shape& shape) {
+    constexpr long blocks_max = 1 << 20;
+    long block = value_at(list);
+    for (long left = blocks_max; left > 0 && block != 0; --left) {
+        reach(words_in(block, block + shape.bytes));
+        block = value_at(block + shape.next);
+    }
+}
+
 void heap::reach_roots() {
     constexpr long finalizer_block_bytes = 4'096;
-    constexpr long blocks_max = 1 << 16;
+    constexpr long cleanup_block_bytes = 512;
     reach(words_in(layout_.data, layout_.data_end));
     reach(words_in(layout_.bss, layout_.bss_end));
     for (const span& each : spans_) reach_specials(each);
-    long block = value_at(layout_.finalizers);
-    for (long left = blocks_max; left > 0 && block != 0; --left) {
-        reach(words_in(block, block + finalizer_block_bytes));
-        block = value_at(block);
-    }
+    reach_blocks(layout_.finalizers, {.bytes = finalizer_block_bytes});
+    if (layout_.cleanups != 0)
+        reach_blocks(layout_.cleanups,
+                     {.bytes = cleanup_block_bytes, .next = layout_.cleanups_next});
 }
 
 }  // namespace partita::guest::go

@@ -17,7 +17,7 @@ Value value_at(long address) {
     return copy_from_user(&value, address, sizeof value) == 0 ? value : 0;
 }
 
-/// Both return nothing if the memory cannot be read.
+/// Both return nothing if the memory cannot be read, or exceeds 256 MiB.
 std::vector<long> words_in(long begin, long end);
 std::vector<long> words_of_slice(long address);
 
@@ -28,7 +28,7 @@ class heap {
     /// The layout must outlive this.
     explicit heap(const protocol::go_layout&);
 
-    /// Of the objects that can have pointers.
+    /// Of the global variables and the objects that can have pointers.
     [[nodiscard]] long scanned_bytes() const { return scanned_bytes_; }
     [[nodiscard]] bool contains(long address) const { return span_at(address) != nullptr; }
     /// True for any address outside the heap.
@@ -56,13 +56,19 @@ class heap {
         }
     };
 
+    struct block_shape {
+        long bytes = 0;
+        long next = 0;  ///< the offset of the pointer to the next block
+    };
+
     [[nodiscard]] const span* span_at(long address) const;
     void reach_specials(const span&);
+    void reach_blocks(long list, const block_shape&);
 
     const protocol::go_layout& layout_;
     std::vector<span> spans_;  // those in use, by address
     std::vector<bool> marks_;
-    long scanned_bytes_ = 0;
+    long scanned_bytes_;
 };
 
 }  // namespace partita::guest::go

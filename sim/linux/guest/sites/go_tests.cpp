@@ -95,7 +95,8 @@ void check_go_deadlock() {
     if (program != nullptr && (!is_carried_here(*owner) || !go::is_at_rest(*owner))) return;
     state.last_check = now();
     state.check_interval = std::min(2 * state.check_interval, interval_max);
-    if (program == nullptr) return;
+    // In a cluster, a test may start a server and then wait on purpose.
+    if (program == nullptr || machine().hosts.size() > 1) return;
     const std::vector<go::goroutine> stuck = go::stuck_goroutines(*owner, program->layout);
     if (std::ranges::none_of(stuck, [&](auto& it) { return runs_go_test(it, program->layout); }))
         return;

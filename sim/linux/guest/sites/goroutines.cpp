@@ -68,7 +68,9 @@ class wait_reader {
         if (kind == awaited_kind::nothing) return wait;
         if (kind == awaited_kind::channels) {
             add_channels(wait);
-            return wait;
+            // Only a `select` whose channels are all nil has no waiter.
+            return wait.waiters.empty() && sleeper.reason != "select" ? std::nullopt
+                                                                      : std::optional(wait);
         }
         // Only its stack says where it waits. A stale word there makes it wait for more.
         for (const long each : words_in(sleeper.stack_pointer, sleeper.stack_end)) {
@@ -87,7 +89,6 @@ class wait_reader {
         return addresses_.contains(owner) ? owner : 0;
     }
 
-    /// A `select` whose channels are all nil has no waiter.
     void add_channels(blocked_goroutine& wait) const {
         constexpr std::size_t cases_max = 1 << 16;  // as in Go
         for (long waiter = value_at(wait.state->address + layout_.goroutine_waiters);
@@ -153,8 +154,10 @@ std::vector<goroutine> goroutines_of(const process& owner, const protocol::go_la
         for (const thread* const each : owner.threads) {
             if (is_inside(each->registers[REG_RSP])) pointer = each->registers[REG_RSP];
         }
+        // One that stops the world has that status too, with the reason of its last wait.
+        const bool waits = status == waiting && value_at(address + layout.goroutine_thread) == 0;
         all.push_back({.address = address,
-                       .reason = status == waiting ? reason_at(address, layout) : "",
+                       .reason = waits ? reason_at(address, layout) : "",
                        .stack_pointer = is_inside(pointer) ? pointer : begin,
                        .stack_end = end});
     }
@@ -190,7 +193,9 @@ std::vector<goroutine> stuck_goroutines(const process& owner, const protocol::go
         std::ranges::none_of(all, [](const auto& it) { return kind_awaited_by(it).has_value(); }))
         return {};
     heap objects(layout);
-    if (objects.scanned_bytes() > scanned_bytes_max) return {};
+    long bytes = objects.scanned_bytes();
+    for (const goroutine& each : all) bytes += each.stack_end - each.stack_pointer;
+    if (bytes > scanned_bytes_max) return {};
 
     const wait_reader reader(all, objects, layout);
     const std::set<long> in_use = words_in_use(owner, all);

@@ -39,6 +39,7 @@ constexpr std::array variables{
 constexpr std::array members{entry{&go_layout::heap_spans, "mheap.allspans"},
                              entry{&go_layout::module_next, "moduledata.next"},
                              entry{&go_layout::goroutine_id, "g.goid"},
+                             entry{&go_layout::goroutine_thread, "g.m"},
                              entry{&go_layout::goroutine_status, "g.atomicstatus"},
                              entry{&go_layout::goroutine_reason, "g.waitreason"},
                              entry{&go_layout::goroutine_stack, "g.stack"},
@@ -148,6 +149,13 @@ std::optional<go_layout> read_layout(const code_file& file) {
     if (!std::ranges::all_of(variables, fill) || !std::ranges::all_of(members, fill) ||
         layout.data == 0 || layout.bss == 0 || runner == nullptr)
         return std::nullopt;
+    if (values.contains("gcCleanups")) {
+        const auto first = values.find("cleanupQueue.all");
+        if (first == values.end() ||
+            !fill({&go_layout::cleanups_next, "cleanupBlockHeader.alllink"}))
+            return std::nullopt;
+        layout.cleanups = values.at("gcCleanups") + first->second;
+    }
     layout.test_runner = static_cast<std::int64_t>(runner->start);
     layout.test_runner_end = static_cast<std::int64_t>(runner->end);
     return layout;
@@ -186,6 +194,7 @@ std::optional<protocol::go_layout> go_layout_of(const code_file& file, std::int6
          {&go_layout::data, &go_layout::data_end, &go_layout::bss, &go_layout::bss_end,
           &go_layout::test_runner, &go_layout::test_runner_end})
         *layout.*each += bias;
+    if (layout->cleanups != 0) layout->cleanups += bias;
     return layout;
 }
 
