@@ -16,6 +16,7 @@
 #include <entrances/suites/runners/plugin.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/kind.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/trials/host_names.hpp>
@@ -53,6 +54,8 @@ struct test_row {
     bool exhausted = false;
     std::vector<failure_row> failures{};
     std::vector<excuse_report> excuses{};
+    std::string directory{};                  ///< in which it runs
+    std::vector<std::string> leaked_lines{};  ///< in any trial
 };
 PARTITA_PARTIAL_MESSAGE(test_row, name, runner, status, trials, seconds, exhausted, failures,
                         excuses)
@@ -125,7 +128,11 @@ std::vector<test_row> rows_of(const suite_report& report) {
                      .trials = record.trials,
                      .seconds = std::chrono::duration<double>(record.time()).count(),
                      .exhausted = is_exhausted(test, record),
-                     .excuses = with_documents(report.invocation, record.excuses)};
+                     .excuses = with_documents(report.invocation, record.excuses),
+                     .directory = test.directory};
+        for (const excused_trials& each : record.excuses.entries) {
+            if (each.id == excuse::goroutine_leak) row.leaked_lines = each.subjects;
+        }
         const auto first = std::ssize(rows);
         if (record.failures.empty()) rows.push_back(row);
         for (const kept_failure& each : record.failures) {
@@ -136,7 +143,7 @@ std::vector<test_row> rows_of(const suite_report& report) {
                 if (own == rows.end()) {
                     own = rows.insert(own, row);
                     own->name = name;
-                    own->status = each.found.status;
+                    if (each.found.status != test_status::leaking) own->status = each.found.status;
                 }
                 own->failures.push_back(row_of_failure(report, test, each));
             }
@@ -265,7 +272,10 @@ std::string stable_text(const suite_report& report) {
         ++count;
         trials += record.trials;
         exhausted += is_exhausted(report.results.suite.tests[index], record) ? 1 : 0;
-        delay = std::max(delay, record.delay_reached);
+        // Each of them has survived that much.
+        if (record.delay_reached != duration{0} &&
+            (delay == duration{0} || record.delay_reached < delay))
+            delay = record.delay_reached;
         for (const std::string& each : record.kinds) kinds.insert(parse_fault_kind(each).value());
     }
     if (count == 0) return "";
@@ -329,9 +339,10 @@ bool shares_cause(const test_row& one, const test_row& other) {
     const failure_row& left = one.failures.front();
     const failure_row& right = other.failures.front();
     if (left.other_tests || right.other_tests || left.was_stored != right.was_stored) return false;
-    return one.status == test_status::unsupported
-               ? left.because == right.because
-               : fail_at_same_lines(left.violation, right.violation);
+    if (one.status == test_status::unsupported) return left.because == right.because;
+    // Go names a file without its directory.
+    return one.directory == other.directory && one.leaked_lines == other.leaked_lines &&
+           fail_at_same_lines(left.violation, right.violation);
 }
 
 /// `others` are further tests with its cause.
@@ -347,6 +358,8 @@ std::string row_text(const suite_report& report, const test_row& row,
     if (row.failures.size() > failures_max)
         text +=
             "  and " + grouped(row.failures.size() - failures_max) + " more, which --json has\n";
+    if (row.status == test_status::leaking && row.leaked_lines.size() > 1)
+        text += names_text("  in its trials, goroutines were left at", row.leaked_lines);
     return text + names_text("  with the same cause", std::move(others)) + "\n";
 }
 

@@ -106,9 +106,8 @@ std::optional<test_turn> budget_shares::take(duration time_left) {
     if (waiting_.empty()) return std::nullopt;
     const entry next = waiting_.extract(waiting_.begin()).value().second;
     const search_effort& effort = effort_of(next);
-    const bool has_opened =
-        next.second == search_kind::usual && records_[next.first].opening_time != duration{0};
-    const std::uint64_t searches = effort.searches - (has_opened ? 1 : 0);
+    const bool has_opening = settings_.has_openings && next.second == search_kind::usual;
+    const std::uint64_t searches = effort.searches - (has_opening && effort.searches != 0 ? 1 : 0);
     const double spent = in_seconds(effort.time);
     taken_[next] = spent;
     const auto at_once = static_cast<double>(std::min(weights_by_entry_.size(), settings_.jobs));
@@ -121,12 +120,11 @@ std::optional<test_turn> budget_shares::take(duration time_left) {
             seconds, std::max(std::min(seconds / first_part, first_seconds_max), for_all_delays));
     }
     seconds = std::max(std::min(seconds, turn_seconds_max), seconds_min_of(next));
-    // Its first search only tells whether such a test is exhausted.
-    constexpr std::uint64_t first_sequential_trials = 32;
-    const bool is_sequential = !tests_[next.first].is_whole_group &&
-                               records_[next.first].traits.wakeups == 0 && effort.searches == 0;
-    const std::uint64_t trials = is_sequential
-                                     ? first_sequential_trials
+    // The first search of a sequential test only tells whether it is exhausted.
+    const bool is_sequential =
+        !tests_[next.first].is_whole_group && records_[next.first].traits.wakeups == 0;
+    const std::uint64_t trials = (is_sequential || has_opening) && effort.searches == 0
+                                     ? opening_trials
                                      : first_trials << 2 * std::min(searches, growths_max);
     return test_turn{
         .test = next.first,

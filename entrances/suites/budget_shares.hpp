@@ -12,6 +12,9 @@
 
 namespace partita::engine {
 
+/// Of the first search of a test, including its first run and a survey; see first_round.
+inline constexpr std::uint64_t opening_trials = 32;
+
 /// One search of a test.
 struct test_turn {
     std::size_t test = 0;
@@ -30,6 +33,8 @@ class budget_shares {
         std::size_t jobs = 1;
         bool keeps_going = false;
         std::uint64_t trials_max = UINT64_MAX;  ///< of each search_effort
+        /// The first search of each test is an opening, so its trials do not depend on its speed.
+        bool has_openings = false;
     };
 
     /// Both lists must outlive this. Requires: all tests have run once.

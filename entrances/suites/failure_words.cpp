@@ -90,11 +90,11 @@ std::string company_text(const schedule& input, test_status status) {
 
 /// Go prints a test's log like its errors, so only the source tells them apart.
 bool is_go_log_line(const reported_error& error) {
-    constexpr auto calls = std::to_array<std::string_view>({".Log(", ".Logf("});
-    return error.format == "go test" && !error.frames.empty() &&
-           std::ranges::any_of(calls, [&](std::string_view it) {
-               return error.frames.front().statement.find(it) != std::string::npos;
-           });
+    if (error.format != "go test" || error.frames.empty()) return false;
+    const auto has = [&](std::string_view it) {
+        return error.frames.front().statement.find(it) != std::string::npos;
+    };
+    return (has(".Log(") || has(".Logf(")) && !has(".Error") && !has(".Fatal");
 }
 
 /// Without the log of a test of Go, unless it has nothing else.
@@ -111,8 +111,12 @@ std::set<std::string> failing_lines_of(const violation& problem) {
     for (const reported_error& error : causes_in(*problem.failure)) {
         if (error.frames.empty() || error.frames.front().line == 0) return {};
         const source_place& place = error.frames.front();
+        // Only the explanation of a deadlock has its other threads and its callers.
+        const std::string message = error.format == backtrace_format
+                                        ? problem.explanation
+                                        : error.message + " " + error.details;
         lines.insert(joined(std::array{place.file, std::to_string(place.line), place.statement,
-                                       error.type, stable_words(error.message)},
+                                       error.type, stable_words(message)},
                             "\n"));
     }
     return lines;

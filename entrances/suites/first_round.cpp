@@ -13,17 +13,25 @@ namespace {
 constexpr std::size_t recent_times_min = 3;
 constexpr std::size_t recent_times_max = 63;
 
+constexpr duration group_share_min = std::chrono::seconds(30);
+/// The first attempt of a group gets one part of the budget, and those of all groups two.
+constexpr int early_group_parts = 10;
+
 }  // namespace
 
 first_round::first_round(round_tasks& tasks, const std::vector<listed_test>& tests,
                          const std::vector<test_record>& records, settings options)
     : tasks_(tasks), tests_(tests), records_(records), settings_(std::move(options)) {
-    for (const test_record& each : records) opening_time_ += each.opening_time;
+    for (std::size_t index = 0; index < records.size(); ++index) {
+        opening_time_ += records[index].opening_time;
+        if (records[index].needs_search) note_time(index);
+    }
+    if (!has_openings()) settings_.unreached.clear();
 }
 
 /// With only a bound of trials, no test can take the time of another.
 bool first_round::has_openings() const {
-    return !settings_.runs_once && (settings_.has_budget || settings_.trials_max == UINT64_MAX);
+    return !settings_.runs_once && (settings_.budget || settings_.trials_max == UINT64_MAX);
 }
 
 bool first_round::needs_run(std::size_t test, bool is_group) const {
@@ -36,9 +44,21 @@ bool first_round::needs_opening(std::size_t test) const {
     constexpr std::chrono::milliseconds always_quick(250);
     constexpr int quick_medians = 4;
     const test_record& record = records_[test];
+    const duration quick = std::max<duration>(always_quick, quick_medians * median_time());
     return has_openings() && record.status() == test_status::not_searched &&
            record.effort(search_kind::usual).searches == 0 && !opening_.contains(test) &&
-           record.first_time <= std::max<duration>(always_quick, quick_medians * median_time());
+           (record.first_time <= quick || settings_.unreached.contains(test));
+}
+
+/// For the runs that remain, one of which may fail without a search.
+duration first_round::usual_reserve() const {
+    constexpr int parts = 4;
+    return settings_.budget.value_or(duration{0}) / parts;
+}
+
+void first_round::note_time(std::size_t test) {
+    recent_times_.push_back(records_[test].first_time);
+    if (recent_times_.size() > recent_times_max) recent_times_.pop_front();
 }
 
 duration first_round::median_time() const {
@@ -56,40 +76,46 @@ void first_round::await_runs(bool includes_groups) {
     while (std::ranges::any_of(running_, counts)) tasks_.wait();
 }
 
-void first_round::start_run(std::size_t test, duration time_max, duration share, pass current) {
+void first_round::start_run(std::size_t test, const run_limits& limits, pass current) {
     constexpr std::chrono::seconds fair_share(1);
     running_.insert(test);
-    if (current == pass::slow || share >= std::max<duration>(tasks_.time_left(), fair_share))
+    if (current == pass::slow ||
+        limits.trial_share >= std::max<duration>(tasks_.time_left(), fair_share))
         out_of_time_.insert(test);
-    tasks_.start_run(test, time_max, share, [this, test, current] {
+    tasks_.start_run(test, limits, [this, test, current] {
         running_.erase(test);
-        const test_record& record = records_[test];
-        if (!record.needs_search || current != pass::quick) return;
-        recent_times_.push_back(record.first_time);
-        if (recent_times_.size() > recent_times_max) recent_times_.pop_front();
-        if (record.traits.wakeups != 0) concurrent_.push_back(test);
+        if (!records_[test].needs_search || current != pass::quick) return;
+        note_time(test);
+        if (records_[test].traits.wakeups != 0) concurrent_.push_back(test);
     });
 }
 
 /// Nothing holds if the user's command fails, so it comes first unless it is slow.
 void first_round::start_groups(const test_list& part, pass current) {
     constexpr int runs_max = 4;  // an explanation takes tens of trials
-    constexpr std::chrono::seconds share_min(30);
     constexpr std::chrono::seconds time_per_test(1);
-    constexpr int early_parts = 10;
-    const bool is_early = current != pass::slow;
-    const duration early_end = tasks_.time_left() - 2 * tasks_.time_left() / early_parts;
+    const duration early_share = settings_.budget.value_or(duration{0}) / early_group_parts;
+    const duration early_end = tasks_.time_left() - 2 * early_share;
     for (const std::size_t each : part) {
-        if (!needs_run(each, true)) continue;
-        if (!tasks_.await_job() || (is_early && tasks_.time_left() < early_end)) return;
+        if (!needs_run(each, true) || out_of_time_.contains(each)) continue;
+        if (!tasks_.await_job() || (current == pass::quick && tasks_.time_left() < early_end))
+            return;
         const auto& group = tests_[each].group;
         const std::ptrdiff_t size = group->programs.empty()
                                         ? std::ranges::count(tests_, group, &listed_test::group)
                                         : std::ssize(tests_);
+        const duration left = tasks_.time_left();
         // Its tests take at least as long again when they run alone.
-        const int parts = is_early ? early_parts : settings_.runs_once ? 1 : 2;
-        start_run(each, runs_max * (settings_.run_time_max + size * time_per_test),
-                  std::max<duration>(tasks_.time_left() / parts, share_min), current);
+        const duration half = settings_.runs_once ? left
+                              : current == pass::usual
+                                  ? std::min(left, settings_.budget.value() / 2)
+                                  : left / 2;
+        const duration share = std::max<duration>(half, group_share_min);
+        start_run(each,
+                  {.time_max = runs_max * (settings_.run_time_max + size * time_per_test),
+                   .share = share,
+                   .trial_share = current == pass::quick ? early_share : share},
+                  current == pass::quick ? current : pass::slow);
     }
 }
 
@@ -98,7 +124,7 @@ void first_round::start_stored() {
     constexpr std::chrono::seconds overtime(30);
     for (const std::size_t each : settings_.stored) {
         if (!needs_run(each, false) || out_of_time_.contains(each) || !tasks_.await_job()) continue;
-        start_run(each, replays_per_run * settings_.run_time_max, tasks_.time_left() + overtime,
+        start_run(each, {replays_per_run * settings_.run_time_max, tasks_.time_left() + overtime},
                   pass::slow);
     }
 }
@@ -107,67 +133,81 @@ void first_round::start_tests(const test_list& part, pass current) {
     using namespace std::chrono_literals;
     constexpr int quick_medians = 8;
     constexpr int usual_parts = 10;
+    constexpr int parts_before_median = 3;
     const duration usual_share = std::max<duration>(tasks_.time_left() / usual_parts, 10s);
     const duration slow_end = tasks_.time_left() / 2;
     for (const std::size_t each : part) {
         if (!needs_run(each, false) || settings_.stored.contains(each)) continue;
         while (tasks_.await_job() && !concurrent_.empty()) {
-            start_opening(concurrent_.front());
+            start_opening(concurrent_.front(), usual_reserve());
             concurrent_.pop_front();
         }
-        duration share = std::min(usual_share, tasks_.time_left());
-        if (current == pass::slow) share = tasks_.time_left() - slow_end;
-        if (current == pass::quick && median_time() != 0s)
-            share = std::min(share, std::max<duration>(1s, quick_medians * median_time()));
-        if (!tasks_.await_job() || (current == pass::slow && share <= usual_share)) return;
-        start_run(each, settings_.run_time_max, share, current);
+        const duration left = tasks_.time_left();
+        run_limits limits{settings_.run_time_max,
+                          current == pass::slow ? left - slow_end : std::min(usual_share, left)};
+        if (current == pass::quick) {
+            const duration median = median_time();
+            const duration enough =
+                median != 0s ? quick_medians * median : left / parts_before_median;
+            limits.trial_share = std::min(limits.share, std::max<duration>(enough, 1s));
+        }
+        if (!tasks_.await_job() || (current == pass::slow && limits.share <= usual_share)) return;
+        start_run(each, limits, current);
     }
 }
 
-void first_round::start_opening(std::size_t test) {
-    constexpr std::uint64_t trials = 32;  // with the first run and a survey
-    constexpr std::chrono::seconds time_min(3);
-    constexpr int first_times = 64;
-    constexpr std::chrono::minutes unbudgeted_time_max(10);
+void first_round::start_opening(std::size_t test, duration reserve) {
+    using namespace std::chrono_literals;
+    constexpr int first_times = 2 * opening_trials;
+    constexpr duration unbudgeted_time_max = 10min;
     const bool has_time =
-        settings_.has_budget ||
-        opening_time_ / static_cast<std::int64_t>(settings_.jobs) < unbudgeted_time_max;
+        settings_.budget
+            ? tasks_.time_left() > reserve
+            : opening_time_ / static_cast<std::int64_t>(settings_.jobs) < unbudgeted_time_max;
     if (!needs_opening(test) || !has_time) return;
-    const duration time = std::max<duration>(time_min, first_times * records_[test].first_time);
+    const duration time = std::clamp<duration>(first_times * records_[test].first_time, 3s, 1min);
     opening_.insert(test);
     tasks_.start_opening({.test = test,
                           .time = std::min(time, tasks_.time_left()),
-                          .trials_max = std::min(trials, settings_.trials_max)},
+                          .trials_max = std::min(opening_trials, settings_.trials_max)},
                          [this, test] {
                              opening_.erase(test);
                              opening_time_ += records_[test].opening_time;
                          });
 }
 
+/// The threads of a test can also race without waking each other.
+void first_round::start_openings(const test_list& part, duration reserve) {
+    for (const bool has_wakeups : {true, false}) {
+        for (const std::size_t each : part) {
+            if ((records_[each].traits.wakeups != 0) == has_wakeups && needs_opening(each) &&
+                tasks_.await_job())
+                start_opening(each, reserve);
+        }
+    }
+}
+
 void first_round::run_part(const test_list& part) {
-    const bool puts_off_groups = has_openings() && settings_.has_budget;
+    // A command that is stopped loses its work, which a small budget cannot afford.
+    const bool puts_off_groups =
+        has_openings() && settings_.budget >= early_group_parts * group_share_min;
     start_groups(part, puts_off_groups ? pass::quick : pass::slow);
     start_stored();
     if (has_openings()) {
         start_tests(part, pass::quick);
         await_runs(false);
-        // The threads of a test can race without waking each other.
-        for (const bool has_wakeups : {true, false}) {
-            for (const std::size_t each : part) {
-                if ((records_[each].traits.wakeups != 0) == has_wakeups && needs_opening(each) &&
-                    tasks_.await_job())
-                    start_opening(each);
-            }
-        }
+        start_openings(part, usual_reserve());
     }
     if (puts_off_groups) {
         await_runs(true);
-        start_groups(part, pass::slow);
+        start_groups(part, pass::usual);
     }
     start_tests(part, pass::usual);
     await_runs(true);
+    start_openings(part, duration{0});
     start_tests(part, pass::slow);
     await_runs(true);
+    start_openings(part, duration{0});
 }
 
 void first_round::run_groups() {
@@ -194,7 +234,9 @@ std::set<std::size_t> first_round::unreached() const {
     std::set<std::size_t> again;
     std::set<std::size_t> others;
     for (std::size_t index = 0; index < tests_.size(); ++index) {
-        if (records_[index].has_run ? needs_opening(index) : !out_of_time_.contains(index))
+        const test_status status = records_[index].status();
+        if (status == test_status::not_searched ||
+            (status == test_status::not_run && !out_of_time_.contains(index)))
             (settings_.unreached.contains(index) ? again : others).insert(index);
     }
     return !again.empty() && (again != settings_.unreached || others.empty()) ? again : others;

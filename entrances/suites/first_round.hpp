@@ -4,12 +4,21 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <optional>
 #include <set>
 #include <vector>
 
 #include <entrances/suites/budget_shares.hpp>
 
 namespace partita::engine {
+
+/// In real time. A run that is stopped has no result.
+struct run_limits {
+    duration time_max{0};  ///< a test that needs more is not supported
+    duration share{0};     ///< that the budget leaves for it now
+    /// For its first trial. A test that fails needs further ones, and must not lose its result.
+    duration trial_share = share;
+};
 
 /// Runs the tasks of a first_round. When `done` is called, the test's record has the results.
 class round_tasks {
@@ -21,20 +30,17 @@ class round_tasks {
     virtual bool await_job() = 0;
     /// Waits for a moment, or until a task ends.
     virtual void wait() = 0;
-    /// A run that needs more than `time_max` is not supported. One that needs more than `share`
-    /// only has no result.
-    virtual void start_run(std::size_t test, duration time_max, duration share,
-                           std::function<void()> done) = 0;
+    virtual void start_run(std::size_t test, const run_limits&, std::function<void()> done) = 0;
     virtual void start_opening(const test_turn&, std::function<void()> done) = 0;
 };
 
 /// All that precedes budget_shares. Each group and each test runs once, and each quick test gets
-/// its *opening*, a search of about 30 trials. What is slow is put off until these are done.
+/// its *opening*, a search of opening_trials. What is slow is put off until these are done.
 class first_round {
    public:
     struct settings {
         std::size_t jobs = 1;
-        bool has_budget = false;
+        std::optional<duration> budget{};
         bool runs_once = false;
         std::uint64_t trials_max = UINT64_MAX;  ///< of each test
         duration run_time_max{0};               ///< of one test
@@ -50,24 +56,28 @@ class first_round {
     void run_groups();
     void run();
 
-    /// The tests with which the next command should begin. Call after run().
+    /// The tests with which the next command should begin. Call after all searches.
     [[nodiscard]] std::set<std::size_t> unreached() const;
+    [[nodiscard]] bool has_openings() const;
 
    private:
     using test_list = std::vector<std::size_t>;
     /// Each lets a run take longer than the one before.
     enum class pass : std::uint8_t { quick, usual, slow };
 
-    [[nodiscard]] bool has_openings() const;
     [[nodiscard]] bool needs_run(std::size_t test, bool is_group) const;
     [[nodiscard]] bool needs_opening(std::size_t test) const;
     [[nodiscard]] duration median_time() const;
     void await_runs(bool includes_groups);
-    void start_run(std::size_t test, duration time_max, duration share, pass);
+    void start_run(std::size_t test, const run_limits&, pass);
+    void note_time(std::size_t test);
     void start_groups(const test_list&, pass);
     void start_stored();
     void start_tests(const test_list&, pass);
-    void start_opening(std::size_t test);
+    /// It does not take the last `reserve` of the budget.
+    void start_opening(std::size_t test, duration reserve);
+    void start_openings(const test_list&, duration reserve);
+    [[nodiscard]] duration usual_reserve() const;
     void run_part(const test_list&);
 
     round_tasks& tasks_;

@@ -5,12 +5,19 @@
 
 #include <entrances/suites/group_search.hpp>
 #include <entrances/suites/program_search.hpp>
+#include <partita/trials/violation_kinds.hpp>
 
 namespace partita::engine {
 namespace {
 
 bool fails_always(const test_findings& findings) {
     return !findings.failures.empty() && findings.failures.front().status == test_status::failing;
+}
+
+/// The runner does not see a leak, so its report of other runs says nothing about that.
+bool only_leaks(const test_findings& findings) {
+    return has_kind(findings.failures.front().report, violation_kind::deadlock) &&
+           !findings.reported.passed.empty() && findings.reported.failed.empty();
 }
 
 /// A test that passes if its runner may repeat it is flaky. Requires: fails_always().
@@ -43,7 +50,7 @@ test_findings first_run_of(const listed_test& test, std::span<const listed_test>
     }
     test_findings findings = search.run_once(!options.runs_once);
     if (fails_always(findings)) try_retries(test, context, isolation, findings);
-    if (group && fails_always(findings)) {
+    if (group && fails_always(findings) && !only_leaks(findings)) {
         group->explain_lone_failure(test, options.whole, findings);
     } else if (group && options.whole != nullptr && findings.is_skipped &&
                !findings.reported.skipped.empty()) {

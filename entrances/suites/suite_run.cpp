@@ -77,8 +77,15 @@ class suite_run final : private round_tasks {
         // The turns of a test share its start, as do tests with one command. All share one budget
         // of memory.
         const auto machines = warm_scope::include(example_subject().app, limits_.isolation.jobs);
-        run_first_round();
-        if (!limits_.runs_once) search();
+        first_round round(*this, tests_, records_, round_settings());
+        if (limits_.runs_once) {
+            round.run_groups();
+            adopt_group_reports();
+        }
+        round.run();
+        repeat_early_skips();
+        if (!limits_.runs_once) search(round.has_openings());
+        if (round.has_openings() && interruptions::came() == 0) keep_unreached(round.unreached());
         drop_explained_gaps();
         results_.is_interrupted = interruptions::came() != 0;
         if (!results_.is_interrupted) file_.remove();
@@ -117,7 +124,8 @@ class suite_run final : private round_tasks {
     };
 
     void start(const std::function<task_result()>& body, suite_clock::time_point deadline,
-               std::function<void(const ended_task&)> done) {
+               std::function<void(const ended_task&)> done,
+               suite_clock::time_point first_trial_deadline = suite_clock::time_point::max()) {
         const auto result = std::make_shared<std::optional<task_result>>();
         pool_.start({.body = [&](const task_output& output) { output.send(body()); },
                      .on_values = [result](frame_reader it) { *result = it.take<task_result>(); },
@@ -125,7 +133,8 @@ class suite_run final : private round_tasks {
                          [result, done = std::move(done)](const task_end& it) {
                              done({it, std::move(*result)});
                          },
-                     .deadline = deadline});
+                     .deadline = deadline,
+                     .first_trial_deadline = first_trial_deadline});
     }
 
     [[nodiscard]] test_search search_of(const listed_test& test,
@@ -254,13 +263,16 @@ class suite_run final : private round_tasks {
         if (record.has_run) save(index);
     }
 
-    void start_run(std::size_t index, duration time_max, duration share,
+    void start_run(std::size_t index, const run_limits& limits,
                    std::function<void()> done) override {
-        start([&] { return first_run(index); }, suite_clock::now() + std::min(time_max, share),
-              [this, index, is_final = time_max <= share, done](const ended_task& it) {
-                  take_first_run(index, it, is_final);
+        const suite_clock::time_point now = suite_clock::now();
+        start([&] { return first_run(index); }, now + std::min(limits.time_max, limits.share),
+              [this, index, limits, done](const ended_task& it) {
+                  take_first_run(index, it,
+                                 limits.time_max <= std::min(limits.share, limits.trial_share));
                   done();
-              });
+              },
+              now + limits.trial_share);
     }
 
     void start_opening(const test_turn& turn, std::function<void()> done) override {
@@ -286,25 +298,20 @@ class suite_run final : private round_tasks {
         }
     }
 
-    void run_first_round() {
+    [[nodiscard]] first_round::settings round_settings() const {
         first_round::settings settings{.jobs = limits_.isolation.jobs,
-                                       .has_budget = limits_.budget.has_value(),
+                                       .budget = limits_.budget,
                                        .runs_once = limits_.runs_once,
                                        .trials_max = limits_.trials_max.value_or(UINT64_MAX),
                                        .run_time_max = first_time_max()};
         for (std::size_t index = 0; index < tests_.size(); ++index) {
             if (!keeper_.stored_for(tests_[index]).empty()) settings.stored.insert(index);
         }
-        if (!limits_.runs_once) settings.unreached = load_unreached(tests_);
-        first_round round(*this, tests_, records_, std::move(settings));
-        if (limits_.runs_once) {
-            round.run_groups();
-            adopt_group_reports();
-        }
-        round.run();
-        repeat_early_skips();
-        if (limits_.runs_once || interruptions::came() != 0) return;
-        const std::set<std::size_t> unreached = round.unreached();
+        settings.unreached = load_unreached(tests_);
+        return settings;
+    }
+
+    void keep_unreached(const std::set<std::size_t>& unreached) {
         save_unreached(tests_, unreached);
         if (!unreached.empty())
             results_.suite.notes.push_back("the next run begins with " +
@@ -320,7 +327,7 @@ class suite_run final : private round_tasks {
                 !report->passed.contains(tests_[index].member_name))
                 continue;
             records_[index] = {};
-            if (await_job()) start_run(index, first_time_max(), time_left(), [] {});
+            if (await_job()) start_run(index, {first_time_max(), time_left()}, [] {});
         }
         wait_until_at_most(0);
     }
@@ -444,7 +451,7 @@ class suite_run final : private round_tasks {
               });
     }
 
-    void search() {
+    void search(bool has_openings) {
         constexpr duration turn_min = 100ms;
         if (!may_start()) return;
         duration searched{0};
@@ -459,7 +466,8 @@ class suite_run final : private round_tasks {
         budget_shares shares(tests_, records_,
                              {.jobs = limits_.isolation.jobs,
                               .keeps_going = limits_.keeps_going,
-                              .trials_max = limits_.trials_max.value_or(UINT64_MAX)});
+                              .trials_max = limits_.trials_max.value_or(UINT64_MAX),
+                              .has_openings = has_openings});
         std::size_t jobs = 0;
         while (interruptions::came() == 0 && end - suite_clock::now() > turn_min) {
             if (!pool_.has_room()) {

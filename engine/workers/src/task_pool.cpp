@@ -49,13 +49,17 @@ bool task_pool::has_room() {
 void task_pool::start(const task& work) {
     // It joins the list only once its process exists.
     std::list<running_task> started;
-    const auto own = started.insert(started.end(), {.deadline = work.deadline});
-    const auto on_frame = [this, own, on_values = work.on_values](frame_reader frame) {
+    const auto own = started.insert(
+        started.end(), {.deadline = std::min(work.deadline, work.first_trial_deadline)});
+    const auto on_frame = [this, own, on_values = work.on_values,
+                           deadline = work.deadline](frame_reader frame) {
         const auto tag = frame.take<task_output::tag>();
         if (tag == task_output::tag::value) on_values(frame);
         if (tag == task_output::tag::error) frame.take(own->end.error);
         if (tag == task_output::tag::end) own->end.is_complete = true;
-        if (tag == task_output::tag::first_trial) is_first_alone_ = false;
+        if (tag != task_output::tag::first_trial) return;
+        is_first_alone_ = false;
+        own->deadline = deadline;
     };
     const auto on_end = [this, own, done = work.on_end](const worker_end& ending,
                                                         const heartbeat&) {

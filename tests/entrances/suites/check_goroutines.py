@@ -107,6 +107,12 @@ class Deadlocks(GoCase):
                                 code=1)["TestGlobal"]["failures"]
         self.assertRegex(failure["because"], rf"timed out .*shop_test\.go:{FIRST_LINE}\)")
 
+    def test_a_hang_in_a_system_call_is_not_blamed_on_an_idle_worker(self):
+        self.module({"Read": "go func() { <-jobs }(); var ends [2]int; syscall.Pipe(ends[:]);"
+                             "syscall.Read(ends[0], make([]byte, 1))"}, "var jobs = make(chan int)")
+        self.assertIn("in read on a pipe",
+                      self.text("test", "--once", "--set=recovers=5s", "--", "go", "test", code=4))
+
 
 class Leaks(GoCase):
     def test_each_kind_of_wait_is_listed_and_can_fail_the_run(self):
@@ -115,8 +121,10 @@ class Leaks(GoCase):
         tests = self.search("--", "go", "test", "-vet=off", code=0, trials=5)
         self.assert_lines(tests, "leaks goroutines", WAITS)
         self.assert_replays(tests["TestMutex"])
-        strict = "--set=no-excuse=goroutine-leak", "--", "go", "test", "-run=Receive"
-        self.assert_lines(self.search(*strict, code=1), "always failing", ["Receive"])
+        strict = "--set=no-excuse=goroutine-leak", "--", "go", "test", "-run=Receive|Send"
+        tests = self.search(*strict, code=1, trials=5)
+        self.assertEqual(tests.pop("*")["status"], "always failing")
+        self.assert_lines(tests, "always failing", ["Receive", "Send"])
 
     def test_a_search_finds_one_and_spares_an_idle_worker(self):
         self.module({"Orders": "a, b := new(shelf), new(shelf); go both(a, b); go both(b, a);"
@@ -129,6 +137,13 @@ class Leaks(GoCase):
         [failure] = tests["TestOrders"]["failures"]
         self.assertIn(f"shop.both (shop_test.go:{FIRST_LINE + 2})", failure["because"])
         self.assert_replays(tests["TestOrders"])
+
+    def test_a_worker_that_stops_the_world_is_none(self):
+        self.module({"Statistics": "go func() { for range time.Tick(time.Millisecond) {"
+                                   "runtime.ReadMemStats(new(runtime.MemStats)) } }();"
+                                   "time.Sleep(1500 * time.Microsecond)"})
+        self.assert_statuses(self.search("--", "go", "test", code=0, trials=100),
+                             {"TestStatistics": "stable"})
 
     def test_a_program_that_cannot_be_read_says_so(self):
         self.module({"Nothing": ""})
@@ -158,6 +173,12 @@ class Causes(GoCase):
             ["TestB", f"refused at shop_test.go:{FIRST_LINE + 5}", "TestA",
              "TestC", f"refused at shop_test.go:{FIRST_LINE + 2}"])
         self.assertIn("verdict: violated: 3 always failing", text)
+
+    def test_deadlocks_behind_one_helper_keep_their_rows(self):
+        self.module({"A": "wait(nil)", "B": "wait(make(chan int))"},
+                    "func wait(done chan int) { <-done }")
+        text = self.text("test", "--trials=1", "--", "go", "test", code=1)
+        self.assertEqual(re.findall(r"always failing: (\w+)", text), ["TestA", "TestB"])
 
 
 if __name__ == "__main__":

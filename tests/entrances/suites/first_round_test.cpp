@@ -33,7 +33,7 @@ class timed_suite final : public round_tasks {
         time_left_ = budget_;
         records_.assign(tests_.size(), {});
         first_round round(*this, tests_, records_,
-                          {.has_budget = has_budget,
+                          {.budget = has_budget ? std::optional(budget_) : std::nullopt,
                            .trials_max = trials_max,
                            .run_time_max = 1h,
                            .unreached = unreached_});
@@ -46,8 +46,9 @@ class timed_suite final : public round_tasks {
     bool await_job() override { return time_left_ > 0s; }
     void wait() override { FAIL() << "no task is running"; }
 
-    void start_run(std::size_t test, duration, duration share,
+    void start_run(std::size_t test, const run_limits& limits,
                    std::function<void()> done) override {
+        const duration share = limits.trial_share;
         const auto [time, is_concurrent] = costs_[test];
         test_record& record = records_[test];
         time_left_ -= std::min(time, share);
@@ -62,6 +63,7 @@ class timed_suite final : public round_tasks {
     void start_opening(const test_turn& turn, std::function<void()> done) override {
         time_left_ -= 30 * costs_[turn.test].first;
         records_[turn.test].efforts.front().searches = 1;
+        records_[turn.test].kinds = {"stall"};
         log_.push_back(tests_[turn.test].name + "+");
         done();
     }
@@ -93,20 +95,22 @@ TEST(first_round, a_bound_of_trials_alone_puts_nothing_off) {
     EXPECT_THAT(mixed_suite(1000h).run(100, false), ElementsAre("*", "a", "b", "c", "stress", "d"));
 }
 
-TEST(first_round, repeated_commands_reach_each_test_in_turn) {
-    timed_suite suite(6s);
-    for (const char* const each : {"a", "b", "c", "d", "e"}) suite.add(each, 100ms);
-    EXPECT_THAT(suite.run(), ElementsAre("a", "a+", "b", "b+"));
-    EXPECT_THAT(suite.run(), ElementsAre("c", "c+", "d", "d+"));
-    EXPECT_THAT(suite.run(), ElementsAre("e", "e+", "a", "a+"));
-    EXPECT_THAT(suite.run(), ElementsAre("b", "b+", "c", "c+"));
+TEST(first_round, a_small_budget_does_not_stop_the_command_early) {
+    EXPECT_EQ(mixed_suite(2min).run().front(), "*");
 }
 
-TEST(first_round, a_test_that_never_fits_does_not_keep_its_precedence) {
-    timed_suite suite(5s);
+TEST(first_round, each_test_runs_and_repeated_commands_search_each_in_turn) {
+    timed_suite suite(6500ms);
+    for (const char* const each : {"a", "b", "c", "d", "e"}) suite.add(each, 100ms);
+    EXPECT_THAT(suite.run(), ElementsAre("a", "a+", "b", "b+", "c", "d", "e"));
+    EXPECT_THAT(suite.run(), ElementsAre("c", "c+", "d", "d+", "e", "e+"));
+    EXPECT_THAT(suite.run(), ElementsAre("a", "a+", "b", "b+", "c", "d", "e"));
+}
+
+TEST(first_round, a_slow_test_at_the_start_leaves_time_for_the_others) {
+    timed_suite suite(6s);
     suite.add("stress", 1h).add("a", 10ms);
-    EXPECT_THAT(suite.run(), ElementsAre("(stress)"));
-    EXPECT_THAT(suite.run(), ElementsAre("a", "a+", "(stress)"));
+    EXPECT_THAT(suite.run(), ElementsAre("(stress)", "a", "a+", "(stress)"));
 }
 
 }  // namespace

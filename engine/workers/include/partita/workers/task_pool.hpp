@@ -45,6 +45,9 @@ struct task {
     std::function<void(const task_end&)> on_end;
     /// From then on, `body` sees an interruption.
     std::chrono::steady_clock::time_point deadline = std::chrono::steady_clock::time_point::max();
+    /// The same, unless it has completed a trial by then.
+    std::chrono::steady_clock::time_point first_trial_deadline =
+        std::chrono::steady_clock::time_point::max();
 };
 
 /// Runs tasks, and passes a signal on to them. Kills those that remain when it is destroyed.
