@@ -23,6 +23,8 @@ from run_tutorial import BLOCK, PROGRESS, Disagreement, run_block
 COMMAND = re.compile(r"^\$ ((?:.*\\\n)*.*)\n", re.MULTILINE)
 ID = re.compile(r"\bpartita (?:why|replay) ([0-9a-f]{4,64})\b")
 NUMBER = re.compile(r"\b(?:0x)?[0-9a-f]{4,}\b|\d[\d,.]*(?:\s+(?:ms|s|min)\b)?")
+# A static C library selects its code by the processor, which changes the faults that are drawn.
+EFFECTS = re.compile(r"^effects .*(?:\n {11}.*)*", re.MULTILINE)
 VERDICT = re.compile(r"^(?:verdict|property|kind|flaky|fixed):.*", re.MULTILINE)
 
 
@@ -34,7 +36,7 @@ def is_reference_system():
 def comparable(output):
     text = output if is_reference_system() else "\n".join(VERDICT.findall(output))
     # A count decides whether its noun has a plural.
-    return re.sub(r"s\b", "", NUMBER.sub("0", text)).split()
+    return re.sub(r"s\b", "", NUMBER.sub("0", EFFECTS.sub("effects", text))).split()
 
 
 class Page:
