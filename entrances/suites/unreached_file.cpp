@@ -10,6 +10,7 @@
 #include <partita/text/files.hpp>
 #include <partita/text/hash.hpp>
 #include <partita/text/number.hpp>
+#include <partita/trials/test_parameters.hpp>
 
 namespace partita::engine {
 namespace {
