@@ -24,6 +24,7 @@ COMMAND = re.compile(r"^\$ ((?:.*\\\n)*.*)\n", re.MULTILINE)
 ID = re.compile(r"\bpartita (?:why|replay) ([0-9a-f]{4,64})\b")
 NUMBER = re.compile(r"\b(?:0x)?[0-9a-f]{4,}\b|\d[\d,.]*(?:\s+(?:ms|s|min)\b)?")
 # A static C library selects its code by the processor, which changes the faults that are drawn.
+PAGE_WITH_STATIC_PROGRAMS = "docs/guide/compose.md"
 EFFECTS = re.compile(r"^effects .*(?:\n {11}.*)*", re.MULTILINE)
 VERDICT = re.compile(r"^(?:verdict|property|kind|flaky|fixed):.*", re.MULTILINE)
 
@@ -33,14 +34,17 @@ def is_reference_system():
     return (release.get("ID"), release.get("VERSION_ID")) == ("debian", "12")
 
 
-def comparable(output):
+def comparable(output, has_static_programs):
+    if has_static_programs:
+        output = EFFECTS.sub("effects", output)
     text = output if is_reference_system() else "\n".join(VERDICT.findall(output))
     # A count decides whether its noun has a plural.
-    return re.sub(r"s\b", "", NUMBER.sub("0", EFFECTS.sub("effects", text))).split()
+    return re.sub(r"s\b", "", NUMBER.sub("0", text)).split()
 
 
 class Page:
-    def __init__(self, folder, environment, writes):
+    def __init__(self, folder, environment, writes, has_static_programs):
+        self.has_static_programs = has_static_programs
         self.folder, self.environment, self.writes = folder, environment, writes
         self.ids = {}  # from those of the page to those of this run
 
@@ -56,7 +60,8 @@ class Page:
         wanted = int(command.rpartition("# exit ")[2]) if "# exit " in command else 0
         if done.returncode != wanted:
             raise Disagreement(f"$ {command}\nexit {done.returncode}\n{output}")
-        if not self.writes and comparable(output) != comparable(expected):
+        actual, written = (comparable(it, self.has_static_programs) for it in (output, expected))
+        if not self.writes and actual != written:
             raise Disagreement(f"$ {command}\nexpected:\n{expected}but it prints:\n{output}"
                                "If that is right, run tools/guide.")
         self.ids.update(zip(ID.findall(expected), ID.findall(output)))
@@ -99,7 +104,7 @@ def main():
     path, folder = pathlib.Path(name), pathlib.Path(folder).resolve()
     folder.mkdir(parents=True)
     environment = dict(os.environ, **dict(it.split("=", 1) for it in pairs))
-    text = Page(folder, environment, writes).run(path)
+    text = Page(folder, environment, writes, path.match(PAGE_WITH_STATIC_PROGRAMS)).run(path)
     if writes:
         path.write_text(text)
     print(f"{path}: {'written' if writes else 'agrees'}")
