@@ -21,7 +21,8 @@ from changes import JUDGES, Judging, draw_changes, measure_changes, read_finds  
 from contest import Contestant, Search, problem_of_witness, result_of  # noqa: E402
 from damage import count_damage, format_damage, has_marks  # noqa: E402
 from mutating import BadInput  # noqa: E402
-from scores import Results, format_searches, format_shares, gained, shares_of  # noqa: E402
+from scores import (Results, format_searches, format_shares, gained, median_trials,  # noqa: E402
+                    shares_of)
 from searching import executable, pattern, positive  # noqa: E402
 from subjects import BUDGETS, NO_BUG, Bug, read_subjects  # noqa: E402
 
@@ -36,6 +37,7 @@ class Form:
 
 
 FULL = Form(BUDGETS, seeds=3)
+RACES = Form(BUDGETS, seeds=3, only="^(threads|goroutines)/")
 TUNE = Form({"mutants": 12, "actors": 5, "races": 5}, seeds=2)
 # A search finds each of these with some seeds, so their number shows a loss. A seed finds about 12.
 QUICK_BUGS = [
@@ -71,6 +73,8 @@ def parse_arguments() -> argparse.Namespace:
     add = parser.add_mutually_exclusive_group().add_argument
     add("--tune", dest="form", action="store_const", const=TUNE, default=FULL,
         help="the open bugs, in ten minutes of two cores for each contestant")
+    add("--races", dest="form", action="store_const", const=RACES,
+        help="only the races, with the sealed ones; five minutes for each contestant")
     add("--quick", dest="form", action="store_const", const=QUICK,
         help="three minutes of counted work; exit 1 if the search finds too few")
     add("--witnesses", action="store_true", help="check the witness of each bug instead")
@@ -85,7 +89,7 @@ def parse_arguments() -> argparse.Namespace:
 
 def chosen_bugs(arguments: argparse.Namespace) -> list[Bug]:
     """With the controls, whose names end in `/none`. A selection has no sealed bug."""
-    has_controls = arguments.form is FULL and not (
+    has_controls = arguments.form in (FULL, RACES) and not (
         arguments.witnesses or arguments.damage or arguments.changes)
     is_whole = arguments.witnesses or (has_controls and not arguments.only)
     bugs = [bug for subject in read_subjects()
@@ -177,10 +181,12 @@ def report(entries: list[Bug], results: dict[str, Results], arguments: argparse.
         shares, problems = shares_of(bugs, each), problems_in(entries, each)
         changes = {"gained": gained(bugs, own, each), "lost": gained(bugs, each, own)}
         objects[name] = {"shares": shares, "problems": problems, **changes,
+                         "median_trials": median_trials(bugs, each),
                          "bugs": {it.name: each[it.name] for it in entries if not it.is_sealed}}
         if not arguments.json:
             lines = [f"against it, the search has {word}: {', '.join(names) or 'none'}"
                      for word, names in changes.items() if each is not own]
+            lines.insert(0, f"median trials of a search: {median_trials(bugs, each):,}")
             print("\n    ".join([f"\n{name}:\n{format_shares(shares)}", *lines, *problems]))
     if arguments.json:
         print(json.dumps(objects, default=asdict))

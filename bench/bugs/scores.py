@@ -1,6 +1,7 @@
 """Turns the results of searches into the figures of the benchmark."""
 
 import random
+import statistics
 from dataclasses import dataclass
 
 from contest import Result
@@ -62,6 +63,11 @@ def sets_of(bugs: list[Bug]) -> dict[str, list[Bug]]:
 def shares_of(bugs: list[Bug], results: Results) -> dict[str, dict[str, Share]]:
     return {name: {label: share_of(members, results, part) for label, part in PARTS.items()}
             for name, members in sets_of(bugs).items()}
+
+
+def median_trials(bugs: list[Bug], results: Results) -> int:
+    """A miss counts with the trials that it has run, so this is a lower bound."""
+    return statistics.median_high(each.trials for bug in bugs for each in results[bug.name])
 
 
 def gained(bugs: list[Bug], results: Results, other: Results) -> list[str]:
