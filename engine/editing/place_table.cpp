@@ -27,6 +27,7 @@ void place_table::add(const place_visits& visits) {
         groups_.at(visits.kind)[visits.group].push_back(&place);
         if (visits.is_own_code) own_groups_.at(visits.kind)[visits.group].push_back(&place);
         lists_.at(visits.kind).push_back(&place);
+        own_count_ += visits.is_own_code ? 1 : 0;
     }
     const auto slot = std::ranges::lower_bound(place, visits.thread, {}, &place_visits::thread);
     if (slot == place.end() || slot->thread != visits.thread)
@@ -34,10 +35,6 @@ void place_table::add(const place_visits& visits) {
     slot->first = std::min(slot->first, visits.first);
     slot->last = std::max(slot->last, visits.last);
     slot->has_more = slot->has_more || visits.has_more;
-}
-
-bool place_table::has_own_code() const {
-    return std::ranges::any_of(own_groups_, [](const place_groups& it) { return !it.empty(); });
 }
 
 place_kind place_table::draw_kind() const {

@@ -25,7 +25,9 @@ class place_table {
     [[nodiscard]] std::size_t count(place_kind kind) const {
         return lists_.at(index_of(kind)).size();
     }
-    [[nodiscard]] bool has_own_code() const;
+    /// The places in the program's own code.
+    [[nodiscard]] std::size_t own_count() const { return own_count_; }
+    [[nodiscard]] bool has_own_code() const { return own_count_ != 0; }
     /// Requires: it has a place.
     [[nodiscard]] place_kind draw_kind() const;
     /// Draws a group first, often of the program's own code, so that the runtime of its language
@@ -47,6 +49,7 @@ class place_table {
     std::array<place_groups, place_kinds> groups_;
     std::array<place_groups, place_kinds> own_groups_;
     std::array<std::vector<const surveyed_place*>, place_kinds> lists_;
+    std::size_t own_count_ = 0;
 };
 
 /// The shortest of a range of lengths, which ends at eight times that.

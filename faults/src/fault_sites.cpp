@@ -157,11 +157,15 @@ duration fault_sites::at_thread(const thread_site& visit, bool is_offered,
     const duration earlier_delay = loopback != nullptr ? loopback->delay : duration{0};
     decide(point, context, loopback != nullptr ? site_place::loopback : site_place::thread);
     if (loopback != nullptr) extend_faults(loopback->delay - earlier_delay);
-    if (time == duration{0}) return time;
-    injector_.note("stall " + label + " for " + to_text(time), "stall", context.here);
+    if (time != duration{0}) count_stall(visit, time);
+    return time;
+}
+
+void fault_sites::count_stall(const thread_site& visit, duration time) {
+    injector_.note("stall " + to_text(visit) + " for " + to_text(time), "stall",
+                   node_id(visit.node));
     injector_.programs().count(fault_kind::stall);
     extend_faults(time);
-    return time;
 }
 
 std::uint32_t fault_sites::ask_alternative(const site_label& label, site_place place,

@@ -35,6 +35,8 @@ constexpr std::array all_excuses{
                "Partita ended the processes that {} left running", ""},
     excuse_row{excuse::goroutine_leak, "goroutine-leak",
                "goroutines were left blocked permanently at {}", ""},
+    excuse_row{excuse::goroutine_check, "goroutine-check",
+               "Partita did not check blocked goroutines, because of {}", ""},
     excuse_row{excuse::command_exit, "command-exit", "the command failed after a fault", ""},
     excuse_row{excuse::adapter_exit, "adapter-exit",
                "a client's adapter exited during an operation", ""},

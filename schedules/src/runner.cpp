@@ -20,6 +20,9 @@ schedule with_named_events(schedule input, const trial_report& report) {
         if (request != nullptr) request->arguments = words;
     }
     for (const auto& [name, value] : report.amendments) input.application.parameters[name] = value;
+    if (input.application.parameters.erase(std::string(drawn_stalls_parameter)) != 0)
+        input.deviations.insert(input.deviations.end(), report.drawn_stalls.begin(),
+                                report.drawn_stalls.end());
     return input;
 }
 

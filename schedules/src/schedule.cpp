@@ -44,10 +44,17 @@ schedule canonical(schedule input) {
     return input;
 }
 
+bool draws_stalls(const schedule& input) {
+    const auto& parameters = input.application.parameters;
+    const auto entry = parameters.find(std::string(drawn_stalls_parameter));
+    return entry != parameters.end() && entry->second != "none";
+}
+
 std::size_t fault_count(const schedule& input) {
     const auto is_fault = [](const step& each) { return std::holds_alternative<fault_step>(each); };
     const auto steps = std::ranges::count_if(input.steps, is_fault);
-    return input.deviations.size() + static_cast<std::size_t>(steps);
+    return input.deviations.size() + static_cast<std::size_t>(steps) +
+           (draws_stalls(input) ? 1 : 0);
 }
 
 }  // namespace partita

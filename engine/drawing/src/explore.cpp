@@ -83,6 +83,15 @@ std::pair<schedule, trial_report> as_it_acted(const schedule& input, trial_repor
     return {std::move(plain), std::move(report)};
 }
 
+/// The same trial, with a schedule that names the stalls which it has drawn.
+std::pair<detail::drawn_trial, trial_report> with_named_stalls(detail::drawn_trial trial,
+                                                               trial_report report) {
+    trial.schedule = with_named_events(std::move(trial.schedule), report);
+    trial.has_drawn_stalls = true;
+    report.met.resize(trial.schedule.deviations.size(), true);
+    return {std::move(trial), std::move(report)};
+}
+
 class random_search {
    public:
     random_search(const application& application, const application_reference& reference,
@@ -195,14 +204,17 @@ class random_search {
     /// A survey puts breakpoints into programs, and a program may notice them. So a survey that
     /// does not hold has a verdict only if its schedule has the same one in an ordinary trial.
     /// Otherwise the ordinary trial counts in its place, and no stall is drawn from what the survey
-    /// has seen.
+    /// has seen. A trial that has drawn its stalls is such a survey too.
     void check_failed_survey() {
         const auto [survey, surveyed] = *std::exchange(failed_survey_, std::nullopt);
         std::optional<trial_report> report = run_alone(survey.schedule, wanted::tally);
         if (report && ends_alike(*report, surveyed)) {
             report->tally.places = surveyed.tally.places;
+            report->drawn_stalls = surveyed.drawn_stalls;
         } else if (report && !grant(excuse::survey, survey.schedule, surveyed)) {
             outcome_.add_inconclusive(survey.schedule, surveyed);
+        } else if (report && survey.has_drawn_stalls) {
+            name_noticed_breakpoints("stalls between the instructions of some trials", surveyed);
         } else if (report && !replace_survey(survey, surveyed, *report)) {
             report.reset();
         }
@@ -227,17 +239,19 @@ class random_search {
             return true;
         }
         ordinary.tally.places = std::move(calls->tally.places);
-        // Later surveys have stalls and other seeds, so one that fails says little about the next.
+        // A later survey has other faults or processors, so it says little about the next.
         if (is_first) survey_contents_ = wanted::call_survey;
-        if (!std::exchange(has_replaced_survey_, true)) {
-            const std::string places = is_first
-                                           ? "stalls between instructions"
-                                           : "stalls between the instructions of a later survey";
-            outcome_.add_shortfall(places +
-                                   ", because a program fails with breakpoints in its code" +
-                                   explanation_suffix(failed));
-        }
+        name_noticed_breakpoints(is_first ? "stalls between instructions"
+                                          : "stalls between the instructions of a later survey",
+                                 failed);
         return true;
+    }
+
+    /// Names only the first.
+    void name_noticed_breakpoints(const std::string& places, const trial_report& failed) {
+        if (std::exchange(has_replaced_survey_, true)) return;
+        outcome_.add_shortfall(places + ", because a program fails with breakpoints in its code" +
+                               explanation_suffix(failed));
     }
 
     /// The search has ended before check_failed_survey(), so the failure may be a real one.
@@ -300,7 +314,7 @@ class random_search {
         try {
             // It runs to its end after a failure, which keeps its workers.
             trials_.run(requests, [&](std::size_t index, const trial_report& report) {
-                if (!outcome_.found) {
+                if (!outcome_.found && !(failed_survey_ && draws_stalls(drawn[index].schedule))) {
                     take_drawn(drawn[index], report);
                 } else if (drawn[index].intent.has_value()) {
                     // Its table waits for the report, if the search goes on.
@@ -317,7 +331,12 @@ class random_search {
 
     void take_drawn(const detail::drawn_trial& trial, const trial_report& report) {
         is_surveying_ = is_surveying_ && !is_survey(trial.contents);
-        if (is_survey(trial.contents) && report.verdict != verdict::holds) {
+        if (draws_stalls(trial.schedule)) {
+            const auto [named, own_report] = with_named_stalls(trial, report);
+            return take_drawn(named, own_report);
+        }
+        if ((is_survey(trial.contents) || trial.has_drawn_stalls) &&
+            report.verdict != verdict::holds) {
             failed_survey_.emplace(trial, report);
         } else {
             take_report(trial, report);

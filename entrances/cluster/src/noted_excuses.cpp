@@ -31,6 +31,9 @@ void grant_noted_excuses(live_trial& trial, const cluster_layout& cluster,
             for (const runtime_stack& stuck : leak->goroutines)
                 excuses.grant(excuse::goroutine_leak, stuck.frames.front().line);
         }
+        if (const auto skip = note_in<unchecked_goroutines>(log, each);
+            skip && !excuses.grant(excuse::goroutine_check, skip->obstacle))
+            throw bound_reached{"goroutines cannot be checked, because of " + skip->obstacle};
         const auto child = note_in<child_crash>(log, each);
         if (!child && !note_in<child_finding>(log, each)) continue;
         if (parameters.is("children", "off")) {

@@ -1,6 +1,7 @@
 #include <partita/applications/program_nodes.hpp>
 #include <partita/schedules/excuses.hpp>
 
+#include <partita/faults/drawn_stalls.hpp>
 #include <partita/processes/cut_write.hpp>
 #include <partita/processes/dates.hpp>
 #include <partita/sim/trace.hpp>
@@ -71,6 +72,8 @@ result<void> check_program_settings(const settings& parameters) {
             error_code::bad_input,
             "dump-stall: found " + shown(parameters.value(dump_parameter)) + ", expected a number");
     }
+    if (const auto draw = parse_drawn_stalls(parameters.value(drawn_stalls_parameter)); !draw)
+        return tl::unexpected(draw.error());
     return check_processors(parameters.value(processors_parameter)).and_then([&] {
         return parse_loop_sites(parameters.value("loop-sites")).map([](const auto&) {});
     });
@@ -109,6 +112,8 @@ application with_programs(application app) {
           "the date at the start of a trial, in UTC, or today"}});
     app.parameters.push_back({std::string(dump_parameter), "0",
                               "ends the trial at its Nth stall, with the stacks of Go or Python"});
+    app.parameters.push_back({std::string(drawn_stalls_parameter), "none",
+                              "how a trial draws stalls as it runs; only a search sets it"});
     app = with_loop_sites(std::move(app));
     app.parameters.push_back(
         {std::string(search_path_parameter), "auto",
@@ -139,6 +144,9 @@ application with_programs(application app) {
             .tells<program_deadlock>([](const program_deadlock&) { return "is deadlocked"; })
             .tells<goroutine_leak>([](const goroutine_leak& it) {
                 return "leaks goroutines: " + goroutines_text(it.goroutines);
+            })
+            .tells<unchecked_goroutines>([](const unchecked_goroutines& it) {
+                return "has goroutines that cannot be checked, because of " + it.obstacle;
             })
             .tells<child_crash>([](const child_crash& it) {
                 return "loses a child: " + it.program + " was killed by " + it.signal;

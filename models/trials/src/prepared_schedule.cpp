@@ -205,6 +205,11 @@ result<prepared_schedule> prepare(const application& application, const schedule
     output.refused = refused_excuses::in(input.application);
     output.checks_preconditions =
         has_preconditions(application) && output.settings.is(preconditions_parameter, "on");
+    if (output.settings.has(drawn_stalls_parameter)) {
+        auto draw = parse_drawn_stalls(output.settings.value(drawn_stalls_parameter));
+        if (!draw) return fail_in(schedule_part::app_line, 0, draw.error());
+        output.stall_draw = std::move(*draw);
+    }
     output.overlay = overlay_of(application, output.settings);
     if (!application.channels.empty())
         output.channels = std::make_shared<const channel_table>(application.channels);

@@ -4,6 +4,7 @@
 #include <variant>
 #include <vector>
 
+#include <partita/faults/drawn_stalls.hpp>
 #include <partita/faults/nemesis.hpp>
 #include <partita/runtime/channel_options.hpp>
 #include <partita/runtime/overlay.hpp>
@@ -48,7 +49,8 @@ struct prepared_schedule {
     site_windows windows;                     ///< of some `decisions`, which have no site
     std::vector<fault_kind> deviation_kinds;  ///< one for each of `decisions`
     std::vector<thread_site> stalls;          ///< the sites of its stalls
-    std::vector<site_label> file_patterns;    ///< the sites that have one
+    std::optional<drawn_stalls> stall_draw;
+    std::vector<site_label> file_patterns;  ///< the sites that have one
     bool names_requests = false;
     bool checks_preconditions = false;
     bool after_others = false;    ///< a decision depends on another node; see nemesis_environment

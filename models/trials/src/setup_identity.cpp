@@ -18,6 +18,7 @@ std::optional<std::string> setup_identity(const prepared_schedule& prepared,
         return std::nullopt;
     reference.parameters.erase(std::string(disk_exits_parameter));
     reference.parameters.erase(std::string(setup_sync_parameter));
+    reference.parameters.erase(std::string(drawn_stalls_parameter));
     if (!uses_late_seed) reference.parameters.erase(std::string(late_seed_parameter));
     std::string text = to_text(schedule{std::move(reference), {}, {}});
     // These decide which hooks a node gets at its start. It always has those of the other sites.
@@ -27,6 +28,7 @@ std::optional<std::string> setup_identity(const prepared_schedule& prepared,
         text += each ? '1' : '0';
     std::set<std::string> stalled_nodes;
     for (const thread_site& each : prepared.stalls) stalled_nodes.insert(each.node);
+    if (prepared.stall_draw) stalled_nodes.insert(prepared.stall_draw->node);
     for (const std::string& each : stalled_nodes) text += " " + each;
     return text;
 }

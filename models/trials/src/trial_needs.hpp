@@ -66,8 +66,8 @@ inline sharing_phase first_sharing_phase(const prepared_schedule& schedule,
                                          std::span<const decision> decisions,
                                          const trial_query& query) {
     if (schedule.application->prologue) return sharing_phase::setup;
-    const bool is_usual =
-        schedule.decisions.empty() && decisions.empty() && !is_survey(query.contents);
+    const bool is_usual = schedule.decisions.empty() && !schedule.stall_draw && decisions.empty() &&
+                          !is_survey(query.contents);
     return is_usual ? sharing_phase::undisturbed : sharing_phase::other;
 }
 

@@ -78,4 +78,13 @@ struct goroutines_stuck {
     std::uint32_t exits = 0;  ///< their process exits with 0; otherwise one of them runs a test
 };
 
+enum class go_obstacle : std::uint32_t { none, busy_thread, plugins, large_memory };
+
+/// The goroutines of the preceding `goroutine_wait` records are blocked when their process exits
+/// with 0, and it is not known whether they can continue.
+struct goroutines_unchecked {
+    static constexpr record_kind kind = thread_record(52);
+    go_obstacle obstacle = go_obstacle::none;
+};
+
 }  // namespace partita::protocol

@@ -21,6 +21,8 @@ inline constexpr std::uint32_t start_point = call_point(512, false);
 inline constexpr std::uint64_t place_visits_max = 200'000;
 /// A survey reports at most this many visits of instructions, and as many of other points.
 inline constexpr std::uint64_t survey_visits_max = 200'000;
+/// The same for a trial that draws stalls.
+inline constexpr std::uint64_t drawing_visits_max = 4'096;
 
 /// A loop that is found again gets the next level, at which its site waits 32 times as long.
 inline constexpr std::uint8_t loop_levels = 3;
@@ -51,6 +53,27 @@ struct watch_threads {
     std::uint8_t asks = 0;               ///< at each visit while another thread exists
     std::uint8_t has_instructions = 0;
     std::uint8_t reads_loopback = 0;  ///< see loopback_write
+};
+
+/// Precedes `watch_threads`. The guest kernel then draws a stall at the visits that it surveys.
+/// Times are in nanoseconds; see stall_odds for the members.
+struct draw_stalls {
+    static constexpr record_kind kind = thread_record(26);
+    static constexpr std::uint32_t whole = 1'024;
+    std::uint64_t seed = 0;
+    std::int64_t unit = 0;
+    std::int64_t length_min = 0;
+    std::int64_t length_max = 0;
+    std::int64_t delay_max = 0;
+    std::uint64_t first_visit = 0;  ///< of `first_place`, by any thread
+    std::uint32_t first_place = 0;  ///< 0: it draws from the beginning
+    std::uint32_t stalls_max = 0;
+    std::uint32_t call_share = 0;
+    std::uint32_t chance = 0;
+    std::uint32_t thread_doublings = 0;
+    std::uint32_t favours_first_visits = 0;
+    std::uint32_t doubling_chance = 0;
+    std::uint32_t is_eager = 0;
 };
 
 /// Makes the guest kernel ask about the code of the program from its start, for sites of loops.
@@ -108,13 +131,14 @@ struct describe_code {
 /// If it `asks`, the reply is the length of a stall in nanoseconds, or 0.
 struct point_visit {
     static constexpr record_kind kind = thread_record(7);
+    std::int64_t drawn_stall = 0;   ///< in nanoseconds; it then does not ask
     std::uint32_t code = 0;         ///< from `describe_code`; 0 for a point without an instruction
     std::uint32_t point = 0;        ///< or the offset of the instruction
     std::uint32_t first_bytes = 0;  ///< of an instruction in generated code
     std::uint32_t thread = 0;       ///< its number in the program, from 1
-    std::uint8_t is_concurrent = 0;
-    std::uint8_t asks = 0;
-    std::uint16_t is_last = 0;  ///< the survey does not report later visits
+    std::uint16_t is_concurrent = 0;
+    std::uint16_t asks = 0;
+    std::uint32_t is_last = 0;  ///< the survey does not report later visits
 };
 
 /// An executable range of memory. Some precede each `thread_position`. Data: its file, if any.
@@ -132,7 +156,7 @@ struct thread_position {
     std::uint64_t registers[position_registers] = {};
 };
 
-/// Follows a reply with a stall. Data: the thread's name.
+/// Follows a stall, and its position unless the trial draws stalls. Data: the thread's name.
 struct thread_stalled {
     static constexpr record_kind kind = thread_record(10);
     std::uint32_t thread = 0;

@@ -177,7 +177,7 @@ class default_search final : public shape_table {
         if (intent->surveys_fault) {
             stalls_->learn_in_fault(intent->draft.to_schedule(false), report);
         } else if (stalls_) {
-            stalls_->learn(trial.schedule, report);
+            stalls_->learn(intent->draft.world, trial.schedule, report);
         }
         trial_worth worth;
         worth.disturbs_first_start = disturbs_first_start(trial, intent->draft);
@@ -209,7 +209,7 @@ class default_search final : public shape_table {
                                (report.verdict == verdict::holds || drawn == nullptr) &&
                                !space_.forms.empty();
         if (is_origin) worth.is_fresh = learn_origin(*intent, trial, report);
-        builds_on_trials = has_faults();
+        builds_on_trials = has_faults() || (stalls_ && stalls_->has_places());
         return worth;
     }
 

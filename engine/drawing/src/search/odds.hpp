@@ -125,6 +125,12 @@ inline constexpr std::int64_t noise_repeats_max = 4;
 inline constexpr std::int64_t stalls_max = 128;
 /// A trial has time for long or repeated stalls at this many places.
 inline constexpr std::int64_t few_places = 5;
+/// A race needs two or three switches, and few visits that take time lead to one.
+inline constexpr std::int64_t timed_visits_min = 4;
+/// With more, the threads advance in step, and none gets far ahead of the others.
+inline constexpr std::int64_t timed_visits_max = 48;
+/// A small test that fails by chance, or after one long stall, mostly does so within these trials.
+inline constexpr std::int64_t small_test_trials = 64;
 
 // The sweeps and the pool.
 

@@ -49,6 +49,7 @@ class fault_sites final : private event_gate {
     void at_disk(node_id, disk_operation&);
     [[nodiscard]] duration at_thread(const thread_site&, bool is_offered,
                                      loopback_effect* = nullptr);
+    void count_stall(const thread_site&, duration);
     [[nodiscard]] bool admits_local(envelope_ptr&);
     [[nodiscard]] bool keeps_backlog(node_id, std::uint64_t crash);
     void at_timer(node_id, const envelope&);

@@ -85,6 +85,8 @@ class nemesis final {
                                      loopback_effect* loopback = nullptr) {
         return sites_.at_thread(visit, is_offered, loopback);
     }
+    /// Call for a stall that a machine has drawn itself.
+    void count_stall(const thread_site& visit, duration time) { sites_.count_stall(visit, time); }
     void at_timer(node_id id, const envelope& timer) { sites_.at_timer(id, timer); }
     /// Call when a timer, the receipt of a write or a message of a node to itself is due. False: it
     /// waits, and message_waits::take_next() returns it later.

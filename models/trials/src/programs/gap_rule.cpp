@@ -36,6 +36,7 @@ std::string gap_text(const program_gap& gap) {
 
 schedule without_its_faults(schedule input) {
     input.deviations.clear();
+    input.application.parameters.erase(std::string(drawn_stalls_parameter));
     std::erase_if(input.steps,
                   [](const step& it) { return std::holds_alternative<fault_step>(it); });
     return input;

@@ -122,6 +122,7 @@ class program_attachment final : public trial_attachment {
         std::ranges::move(parts_.resources.excuses.take(), std::back_inserter(result.excuses));
         result.output_hash = parts_.resources.output_hash;
         result.is_timed_out = parts_.resources.is_timed_out;
+        if (threads_) result.drawn_stalls = threads_->drawn();
         if (contents_ >= wanted::tally) add_to_tally(result, steps_start);
     }
 
@@ -132,7 +133,7 @@ class program_attachment final : public trial_attachment {
         parts_.resources.lab = &lab_;
         parts_.resources.forgive_events = [this] { parts_.world.restart_event_count(); };
         gated_chooser& gate = parts_.gate;
-        threads_.emplace(parts_.schedule.stalls,
+        threads_.emplace(parts_.schedule.stalls, parts_.schedule.stall_draw,
                          survey_for(parts_.schedule, parts_.decisions, parts_.query),
                          parts_.nemesis, gate.is_open);
         if (offers_loopback(parts_)) threads_->offer_loopback();
@@ -190,7 +191,12 @@ class program_attachment final : public trial_attachment {
             if (std::ranges::count(parts_.schedule.nodes, id) == 0) tally.client_work += work;
         }
         if (code_) tally.code = code_->take();
-        if (threads_ && is_survey(contents_)) tally.places = threads_->survey();
+        if (threads_ && (is_survey(contents_) || parts_.schedule.stall_draw))
+            tally.places = threads_->survey();
+        if (!result.drawn_stalls.empty()) {
+            tally.acting_kinds |= kind_bit(fault_kind::stall);
+            tally.has_met_workload = true;
+        }
         if (tally.has_met_workload && faults_ && app_.workload_time) {
             const auto workload = app_.workload_time(parts_.world.trace());
             tally.has_met_workload =

@@ -40,7 +40,8 @@ void program_lab::halt(const std::vector<node_id>& nodes, duration time) {
 undisturbed_facts program_lab::undisturbed(const undisturbed_plan& plan) {
     constexpr std::size_t entries_max = 256;
     // A search varies these from trial to trial, or they matter only after a fault.
-    constexpr std::array<std::string_view, 11> ignored{"seed",
+    constexpr std::array<std::string_view, 12> ignored{"seed",
+                                                       drawn_stalls_parameter,
                                                        "latency",
                                                        "start-bytes",
                                                        late_seed_parameter,

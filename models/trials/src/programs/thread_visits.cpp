@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <partita/text/duration.hpp>
+
 namespace partita::detail {
 namespace {
 
@@ -12,12 +14,13 @@ bool surveys_every_node(survey_depth depth) {
 
 }  // namespace
 
-thread_visits::thread_visits(const std::vector<thread_site>& stalls, survey_depth depth,
+thread_visits::thread_visits(const std::vector<thread_site>& stalls,
+                             const std::optional<drawn_stalls>& draw, survey_depth depth,
                              nemesis& injector, const bool& is_open)
-    : stalls_(stalls), depth_(depth), injector_(injector), is_open_(is_open) {}
+    : stalls_(stalls), draw_(draw), depth_(depth), injector_(injector), is_open_(is_open) {}
 
 bool thread_visits::watches(node_id id) const {
-    return surveys_every_node(depth_) || offers_loopback_ ||
+    return surveys_every_node(depth_) || offers_loopback_ || draws_at(id) ||
            std::ranges::count(stalls_, id.name(), &thread_site::node) != 0;
 }
 
@@ -36,6 +39,7 @@ std::optional<thread_watch> thread_visits::watch(node_id id) {
         if (each.ordinal > past)
             request.choices.push_back({each.place, each.thread, each.ordinal - past});
     }
+    if (draws_at(id)) request.odds = draw_.value().odds;
     return request;
 }
 
@@ -78,12 +82,23 @@ duration thread_visits::count_visit(node_id id, const thread_visit& report,
         visit_range& visits = place.threads[thread];
         ++visits.count;
         if (report.is_concurrent) visits.last = visits.count;
-        if (visits.first == 0) visits.first = visits.last;
+        if (visits.first == 0) {
+            visits.first = visits.last;
+            visits.earlier_stalls = static_cast<std::uint32_t>(drawn_.size());
+        }
         if (!is_site(node, report, thread)) continue;
         time += injector_.at_thread({node, thread, entry->first, visits.count},
                                     report.is_concurrent && thread == 0, loopback);
     }
-    return time;
+    if (report.drawn_stall == duration{0}) return time;
+    const std::uint32_t thread = draw_.value().odds.names_threads ? report.thread : 0;
+    add_drawn({node, thread, entry->first, place.threads[thread].count}, report.drawn_stall);
+    return report.drawn_stall;
+}
+
+void thread_visits::add_drawn(const thread_site& visit, duration length) {
+    injector_.count_stall(visit, length);
+    drawn_.push_back({"stall", site_label(to_text(visit)), {"for", to_text(length)}});
 }
 
 std::vector<place_visits> thread_visits::survey() const {
@@ -102,7 +117,8 @@ std::vector<place_visits> thread_visits::survey() const {
                                .thread = thread,
                                .first = visits.first,
                                .last = visits.last,
-                               .has_more = place.has_more});
+                               .has_more = place.has_more,
+                               .earlier_stalls = visits.earlier_stalls});
             }
         }
     }

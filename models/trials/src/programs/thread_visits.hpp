@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include <partita/faults/drawn_stalls.hpp>
 #include <partita/faults/nemesis.hpp>
 #include <partita/runtime/thread_site_port.hpp>
 #include <partita/schedules/trial.hpp>
@@ -18,8 +20,8 @@ class thread_visits final : public thread_site_port {
    public:
     /// `stalls` are the sites of threads in the schedule. `is_open` tells whether the trial has
     /// sites at the moment. All arguments must outlive this.
-    thread_visits(const std::vector<thread_site>& stalls, survey_depth, nemesis&,
-                  const bool& is_open);
+    thread_visits(const std::vector<thread_site>& stalls, const std::optional<drawn_stalls>&,
+                  survey_depth, nemesis&, const bool& is_open);
 
     /// Makes a site of every visit, with its thread and without. Call before the first.
     void list_all() {
@@ -36,12 +38,15 @@ class thread_visits final : public thread_site_port {
 
     /// The visits that were made while a program had several threads, by node and place.
     [[nodiscard]] std::vector<place_visits> survey() const;
+    /// The stalls that a machine has drawn, as lines that have the same effect.
+    [[nodiscard]] const std::vector<deviation>& drawn() const { return drawn_; }
 
    private:
     struct visit_range {
         std::uint64_t count = 0;
         std::uint64_t first = 0;  ///< of those with a rival; 0: none
         std::uint64_t last = 0;
+        std::uint32_t earlier_stalls = 0;  ///< see place_visits
     };
     struct place_state {
         place_kind kind = place_kind::call;
@@ -54,16 +59,20 @@ class thread_visits final : public thread_site_port {
 
     [[nodiscard]] bool is_site(const std::string& node, const thread_visit&,
                                std::uint32_t thread) const;
+    [[nodiscard]] bool draws_at(node_id id) const { return draw_ && draw_->node == id.name(); }
+    void add_drawn(const thread_site&, duration length);
     /// `loopback` is null at any other place.
     [[nodiscard]] duration count_visit(node_id, const thread_visit&, loopback_effect* loopback);
 
     const std::vector<thread_site>& stalls_;
+    const std::optional<drawn_stalls>& draw_;
     survey_depth depth_;
     bool lists_all_ = false;
     bool offers_loopback_ = false;
     nemesis& injector_;
     const bool& is_open_;
     std::map<node_id, place_table> nodes_;
+    std::vector<deviation> drawn_;
 };
 
 }  // namespace partita::detail

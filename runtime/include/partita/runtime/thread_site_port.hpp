@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -49,10 +50,46 @@ enum class survey_depth : std::uint8_t {
     offers,      ///< the same, and each may stall
 };
 
+/// How a machine draws stalls while its program runs. Some visits of the watched places take a drawn
+/// time, and the thread stalls if another one could run within that time. The visits of these
+/// places are reported, as in a survey.
+struct stall_odds {
+    /// The value of a share or a chance that stands for all.
+    static constexpr std::uint32_t whole = 1'024;
+    static constexpr std::uint32_t doublings_max = 16;
+
+    std::uint64_t seed = 0;
+    /// Of the places of each place_kind, the part that is watched. The start of a thread always is.
+    std::array<std::uint32_t, place_kinds> shares{};
+    /// Instructions are watched in the functions of these places, and in this much of the program's
+    /// own code.
+    std::vector<std::string> functions{};
+    std::uint32_t own_kibibytes = 0;
+    /// Nothing is drawn before this visit. Its thread is 0.
+    std::optional<chosen_visit> first_visit{};
+
+    /// That a visit takes any time. It may exceed `whole`, for `favours_first_visits`.
+    std::uint32_t chance = whole;
+    bool favours_first_visits = false;  ///< the nth visit of a place has an nth of the chance
+    /// Such a visit takes up to twice this, before its doublings.
+    duration unit{0};
+    std::uint32_t thread_doublings = 0;  ///< each thread has up to this many, throughout the trial
+    std::uint32_t doubling_chance = 0;   ///< of each further one, for a single visit
+    /// A thread also stalls while all others wait, because a timer or a request may wake one.
+    bool is_eager = false;
+    bool names_threads = false;  ///< the sites count the visits of one thread
+
+    duration length_min{0};
+    duration length_max{0};
+    duration delay_max{0};  ///< of all stalls together
+    std::uint32_t stalls_max = 0;
+};
+
 struct thread_watch {
     std::vector<chosen_visit> choices;
     survey_depth depth = survey_depth::none;
     bool reads_loopback = false;  ///< the machine reports all visits of those places
+    std::optional<stall_odds> odds{};
 };
 
 struct thread_visit {
@@ -63,6 +100,7 @@ struct thread_visit {
     std::uint32_t thread = 0;
     bool is_concurrent = false;  ///< the program has another thread that could use a stall
     bool is_last = false;        ///< later visits of the place are not reported
+    duration drawn_stall{0};     ///< the machine has decided that the thread stalls this long
 };
 
 class thread_site_port {

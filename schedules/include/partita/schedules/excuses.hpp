@@ -23,6 +23,7 @@ enum class excuse : std::uint8_t {
     child_crash,
     ended_children,
     goroutine_leak,
+    goroutine_check,
     command_exit,
     // Of one trial: generated workloads.
     adapter_exit,

@@ -5,6 +5,7 @@
 #include <map>
 #include <stdexcept>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -123,7 +124,11 @@ inline constexpr int schedule_version = 1;
 /// digested, so that the order in which a search met the sites does not matter.
 [[nodiscard]] schedule canonical(schedule);
 
-/// Returns the number of deviations and fault steps.
+/// With this parameter, a machine draws stalls while its program runs; see drawn_stalls.hpp.
+inline constexpr std::string_view drawn_stalls_parameter = "drawn-stalls";
+[[nodiscard]] bool draws_stalls(const schedule&);
+
+/// Returns the number of deviations and fault steps. Drawn stalls count as one.
 [[nodiscard]] std::size_t fault_count(const schedule&);
 
 }  // namespace partita

@@ -90,6 +90,8 @@ struct place_visits {
     std::uint64_t first = 0;
     std::uint64_t last = 0;
     bool has_more = false;  ///< later visits were not counted
+    /// How many of trial_report::drawn_stalls precede the visit `first`.
+    std::uint32_t earlier_stalls = 0;
 };
 
 /// One of the first lines that a program has printed with some wording. For actors, it is the
@@ -293,6 +295,8 @@ struct trial_report {
     bool has_drawn = false;  ///< an actor has drawn random numbers, which follow the seed
     /// By the index of a step whose arguments the trial has drawn: the words that name them.
     std::map<std::uint64_t, std::vector<std::string>> drawn_arguments{};
+    /// What drawn_stalls_parameter has led to, in the order of their beginnings.
+    std::vector<deviation> drawn_stalls{};
 };
 
 /// Whether two trials of one schedule had the same trace and the same output.
@@ -301,7 +305,7 @@ struct trial_report {
 }
 
 /// The schedule of that trial, with `hold MESSAGE until EVENT` in place of `hold MESSAGE past N`,
-/// and with its amendments and drawn arguments.
+/// and with its amendments, drawn arguments and drawn stalls.
 [[nodiscard]] schedule with_named_events(schedule, const trial_report&);
 
 }  // namespace partita

@@ -97,8 +97,10 @@ void check_go_deadlock() {
     state.check_interval = std::min(2 * state.check_interval, interval_max);
     // In a cluster, a test may start a server and then wait on purpose.
     if (program == nullptr || machine().hosts.size() > 1) return;
-    const std::vector<go::goroutine> stuck = go::stuck_goroutines(*owner, program->layout);
-    if (std::ranges::none_of(stuck, [&](auto& it) { return runs_go_test(it, program->layout); }))
+    const auto [stuck, obstacle] = go::stuck_goroutines(*owner, program->layout);
+    // An unchecked deadlock still fails, when the test's time is over.
+    if (obstacle != protocol::go_obstacle::none ||
+        std::ranges::none_of(stuck, [&](auto& it) { return runs_go_test(it, program->layout); }))
         return;
     send_goroutines(stuck, *program);
     send(protocol::goroutines_stuck{.exits = 0});
@@ -108,11 +110,13 @@ void check_go_deadlock() {
 void check_go_leaks() {
     const process& owner = this_process();
     const go_process* const program =
-        this_thread().number != 0 && go::is_at_rest(owner) ? described_go_process(owner) : nullptr;
+        this_thread().number != 0 ? described_go_process(owner) : nullptr;
     if (program == nullptr) return;
-    const std::vector<go::goroutine> stuck = go::stuck_goroutines(owner, program->layout);
+    const auto [stuck, obstacle] = go::stuck_goroutines(owner, program->layout);
     if (stuck.empty()) return;
     send_goroutines(stuck, *program);
+    if (obstacle != protocol::go_obstacle::none)
+        return send(protocol::goroutines_unchecked{obstacle});
     send(protocol::goroutines_stuck{.exits = 1});
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <optional>
 #include <set>
 
@@ -185,17 +186,20 @@ bool is_at_rest(const process& owner) {
 
 // The runtime has a pointer to each goroutine and waiter, but never uses it to end such a wait. So
 // these are hidden until the goroutine is known to be able to continue.
-std::vector<goroutine> stuck_goroutines(const process& owner, const protocol::go_layout& layout) {
+blocked_goroutines stuck_goroutines(const process& owner, const protocol::go_layout& layout) {
+    using enum protocol::go_obstacle;
     constexpr long scanned_bytes_max = 64 << 20;
     const std::vector<goroutine> all = goroutines_of(owner, layout);
-    const bool has_plugins = value_at(layout.module + layout.module_next) != 0;
-    if (has_plugins ||
-        std::ranges::none_of(all, [](const auto& it) { return kind_awaited_by(it).has_value(); }))
-        return {};
+    std::vector<goroutine> suspects;
+    std::ranges::copy_if(all, std::back_inserter(suspects),
+                         [](const auto& it) { return kind_awaited_by(it).has_value(); });
+    if (suspects.empty()) return {};
+    if (!is_at_rest(owner)) return {suspects, busy_thread};
+    if (value_at(layout.module + layout.module_next) != 0) return {suspects, plugins};
     heap objects(layout);
     long bytes = objects.scanned_bytes();
     for (const goroutine& each : all) bytes += each.stack_end - each.stack_pointer;
-    if (bytes > scanned_bytes_max) return {};
+    if (bytes > scanned_bytes_max) return {suspects, large_memory};
 
     const wait_reader reader(all, objects, layout);
     const std::set<long> in_use = words_in_use(owner, all);
@@ -229,7 +233,7 @@ std::vector<goroutine> stuck_goroutines(const process& owner, const protocol::go
     std::vector<goroutine> stuck;
     stuck.reserve(blocked.size());
     for (const blocked_goroutine& each : blocked) stuck.push_back(*each.state);
-    return stuck;
+    return {stuck};
 }
 
 }  // namespace partita::guest::go

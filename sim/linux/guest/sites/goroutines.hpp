@@ -27,8 +27,14 @@ std::vector<long> return_addresses_of(const goroutine&, const protocol::go_layou
 /// be in the middle of waking a goroutine, which stuck_goroutines() would not see.
 bool is_at_rest(const process&);
 
+struct blocked_goroutines {
+    std::vector<goroutine> goroutines{};
+    /// With one, these are all that wait for a channel or for such a value.
+    protocol::go_obstacle obstacle = protocol::go_obstacle::none;
+};
+
 /// Those that wait for a channel or for a value of the package `sync`, which neither a global
-/// variable nor any other goroutine can reach. It may miss some. Requires: is_at_rest().
-std::vector<goroutine> stuck_goroutines(const process&, const protocol::go_layout&);
+/// variable nor any other goroutine can reach. It may miss some.
+blocked_goroutines stuck_goroutines(const process&, const protocol::go_layout&);
 
 }  // namespace partita::guest::go

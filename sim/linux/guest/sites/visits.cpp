@@ -13,6 +13,7 @@
 #include "loopback.hpp"
 #include "position.hpp"
 #include "stack_dump.hpp"
+#include "stall_draw.hpp"
 
 namespace partita::guest {
 namespace {
@@ -39,6 +40,7 @@ void receive_thread_record(const protocol::record& next) {
     if (next.is<protocol::await_body>()) return await_body(next.data);
     if (next.is<protocol::await_dump>()) return await_dump(next.as<protocol::await_dump>().stall);
     if (next.is<protocol::go_layout>()) return receive_go_layout(next.as<protocol::go_layout>());
+    if (next.is<protocol::draw_stalls>()) return start_stall_draw(next.as<protocol::draw_stalls>());
     if (next.is<protocol::loopback_fault>())
         return receive_loopback_fault(next.as<protocol::loopback_fault>());
     ++settings.version;
@@ -59,12 +61,17 @@ void receive_thread_record(const protocol::record& next) {
     }
 }
 
-/// Returns whether this visit was chosen. Requires: has_choices().
-bool count_visit(place_state& place, unsigned number) {
+/// Returns whether this visit was chosen for a stall. Requires: has_choices().
+bool count_visit(std::uint32_t place_number, unsigned number) {
+    place_state& place = visits->places[place_number];
     const std::size_t met = place.choices.erase({0, ++place.visits[0]}) +
                             place.choices.erase({number, ++place.visits[number]});
     if (place.visits[0] == protocol::place_visits_max) place.choices.clear();
-    return met != 0;
+    return met > (begin_draw_at(place_number, place.visits[0]) ? 1U : 0U);
+}
+
+std::uint64_t surveyed_visits_max() {
+    return draws_stalls() ? protocol::drawing_visits_max : protocol::survey_visits_max;
 }
 
 /// A shell that only waits for its command does not race with it.
@@ -127,27 +134,32 @@ bool may_stall_at(const thread& self, std::uint32_t place) {
            (own != choices.end() && own->first == self.number);
 }
 
-bool has_survey_visits() { return visits->surveyed.back() < protocol::survey_visits_max; }
+bool has_survey_visits() { return visits->surveyed.back() < surveyed_visits_max(); }
 
 long visit(thread& self, protocol::point_visit report, std::uint32_t place, bool is_surveyed) {
     const bool is_watched = has_choices(place);
     if (!is_watched && !is_surveyed) return 0;
-    const bool is_chosen = is_watched && count_visit(visits->places[place], self.number);
+    const bool is_chosen = is_watched && count_visit(place, self.number);
     report.thread = self.number;
     // A process that is held at its exit without such a thread only makes others wait for it.
     const bool is_exit =
         report.code == 0 && report.point == protocol::call_point(SYS_exit_group, false);
     report.is_concurrent = is_exit ? has_ready_sibling(self) : has_rival(self);
     report.asks = is_chosen || (visits->settings.mode.asks != 0 && report.is_concurrent != 0);
-    if (is_surveyed && ++visits->surveyed[report.code != 0 ? 1 : 0] == protocol::survey_visits_max)
+    if (is_surveyed && ++visits->surveyed[report.code != 0 ? 1 : 0] == surveyed_visits_max())
         report.is_last = 1;
+    if (is_surveyed && report.is_concurrent != 0 && report.asks == 0)
+        report.drawn_stall = draw_stall(self, report);
     send(report);
-    return report.asks != 0 ? exchange_records_unnoticed() : 0;
+    return report.asks != 0 ? exchange_records_unnoticed() : report.drawn_stall;
 }
 
 void stall(thread& self, long time) {
-    send_position(self);
-    if (takes_dump(self)) return;
+    // No such trial is explained, and the names of a stack cost more than the stall.
+    if (!draws_stalls()) {
+        send_position(self);
+        if (takes_dump(self)) return;
+    }
     hold(self, time);
     send(protocol::thread_stalled{self.number, self.stop.bytes != 0}, self.name);
 }
@@ -156,8 +168,9 @@ void visit_point(thread& self, std::uint32_t point) {
     visit_state& state = *visits;
     if (!state.settings.is_active || self.number == 0) return;
     const auto named = state.point_places.find(point);
-    const bool is_surveyed = state.settings.mode.surveys_calls != 0 &&
-                             state.surveyed.front() < protocol::survey_visits_max;
+    const bool is_surveyed =
+        (state.settings.mode.surveys_calls != 0 || (draws_stalls() && draws_at_point(point))) &&
+        state.surveyed.front() < surveyed_visits_max();
     const long time = visit(self, {.point = point},
                             named == state.point_places.end() ? 0 : named->second, is_surveyed);
     if (time > 0) stall(self, time);

@@ -290,6 +290,15 @@ bool code_file::is_own_code(std::uint64_t address) const {
     return owner != nullptr && std::ranges::binary_search(own_go_starts_, owner->start);
 }
 
+const std::vector<const code_file::function*>& code_file::own_functions() const {
+    if (own_functions_) return *own_functions_;
+    std::vector<const function*>& own = own_functions_.emplace();
+    for (const function& each : functions_) {
+        if (is_own_code(each.start)) own.push_back(&each);
+    }
+    return own;
+}
+
 // ---- addresses ----
 
 const code_file::segment* code_file::segment_at(std::uint64_t address) const {

@@ -61,6 +61,8 @@ class code_file {
 
     /// Whether the function belongs neither to the system nor to the library of Go or C++.
     [[nodiscard]] bool is_own_code(std::uint64_t address) const;
+    /// All such functions, in ascending order.
+    [[nodiscard]] const std::vector<const function*>& own_functions() const;
 
     [[nodiscard]] std::optional<std::uint64_t> address_of(std::uint64_t offset) const;
     [[nodiscard]] std::optional<std::uint64_t> offset_of(std::uint64_t address) const;
@@ -108,7 +110,9 @@ class code_file {
     std::string_view go_build_information_;
     std::vector<std::uint64_t> own_go_starts_;  // of the functions outside Go's library; sorted
     bool is_go_ = false;
-    mutable std::string build_name_;  // a cache
+    // Caches.
+    mutable std::string build_name_;
+    mutable std::optional<std::vector<const function*>> own_functions_;
 };
 
 /// `0x1c`.

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <vector>
 
 #include <partita/runtime/thread_site_port.hpp>
@@ -22,6 +23,9 @@ struct instruction_site {
 [[nodiscard]] std::vector<instruction_site> sites_in(const code_file&, const code_file::function&);
 /// The same for all functions, except those of the C and C++ libraries. Computed once per thread.
 [[nodiscard]] const std::vector<instruction_site>& sites_in(const code_file&);
+/// The part of those that is in one function. It decodes no other, and this one only once.
+[[nodiscard]] std::span<const instruction_site> cached_sites_in(const code_file&,
+                                                                const code_file::function&);
 
 /// Returns nothing unless an instruction begins at the address and can have a breakpoint.
 [[nodiscard]] std::optional<instruction_site> site_at(const code_file&, std::uint64_t address);

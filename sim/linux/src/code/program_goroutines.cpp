@@ -1,6 +1,7 @@
 #include "program_goroutines.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstring>
 #include <memory>
 #include <span>
@@ -82,6 +83,15 @@ void program_goroutines::note_stuck(context& self, const protocol::goroutines_st
     for (const runtime_stack& each : std::span(stuck).first(identifying))
         failure->errors.push_back(backtrace_error(each.frames));
     attach_failure(self, failure);
+}
+
+void program_goroutines::note_unchecked(context& self,
+                                        const protocol::goroutines_unchecked& report) {
+    constexpr auto obstacles = std::to_array<std::string_view>(
+        {"", "a thread that was busy at the exit", "plug-ins", "more than 64 MiB of memory"});
+    if (take_waits().empty()) return;
+    self.note(
+        unchecked_goroutines{std::string(obstacles.at(static_cast<std::size_t>(report.obstacle)))});
 }
 
 }  // namespace detail

@@ -19,6 +19,7 @@ class program_goroutines {
     void add(const protocol::record&);
     /// Notes a program_deadlock or a goroutine_leak.
     void note_stuck(context&, const protocol::goroutines_stuck&);
+    void note_unchecked(context&, const protocol::goroutines_unchecked&);
     /// Those that were added since the last call, and that wait in the program's own code.
     [[nodiscard]] std::vector<runtime_stack> take_waits();
 

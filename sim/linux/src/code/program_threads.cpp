@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstring>
 
 #include <partita/runtime/progress.hpp>
@@ -52,36 +51,22 @@ std::optional<std::uint32_t> point_named(const std::string& place) {
     return it == points.end() ? std::nullopt : std::optional(it->second);
 }
 
-std::optional<protocol::code_point> generated_point(std::string_view place) {
-    constexpr int base = 16;
-    const auto parts = split_place(place);
-    if (!parts || !parts->first.starts_with(generated_prefix) || parts->second > UINT32_MAX)
-        return std::nullopt;
-    const std::string_view digits = parts->first.substr(generated_prefix.size());
-    std::uint32_t word = 0;
-    if (std::from_chars(digits.data(), digits.data() + digits.size(), word, base).ec != std::errc{})
-        return std::nullopt;
-    return protocol::code_point{.offset = static_cast<std::uint32_t>(parts->second),
-                                .displacement = static_cast<std::int32_t>(word),
-                                .first_byte = static_cast<std::uint8_t>(word)};
-}
-
-/// `file` is null for generated code.
-std::optional<protocol::code_point> point_in(const code_file* file, std::string_view place) {
-    if (file == nullptr) return generated_point(place);
-    const auto address = file->address_named(place);
-    const auto site = address ? site_at(*file, *address) : std::nullopt;
-    return site ? std::optional(site->point) : std::nullopt;
-}
-
-/// Adds the point unless the list has it, and returns the one in the list.
-protocol::code_point& merge(std::vector<protocol::code_point>& points,
-                            const protocol::code_point& point) {
-    const auto key = [](const protocol::code_point& it) {
-        return std::pair(it.offset, it.displacement);
-    };
-    const auto slot = std::ranges::lower_bound(points, key(point), {}, key);
-    return slot != points.end() && key(*slot) == key(point) ? *slot : *points.insert(slot, point);
+protocol::draw_stalls record_of(const stall_odds& odds, std::uint32_t first_place) {
+    static_assert(protocol::draw_stalls::whole == stall_odds::whole);
+    return {.seed = odds.seed,
+            .unit = odds.unit.count(),
+            .length_min = odds.length_min.count(),
+            .length_max = odds.length_max.count(),
+            .delay_max = odds.delay_max.count(),
+            .first_visit = odds.first_visit ? odds.first_visit->ordinal : 0,
+            .first_place = first_place,
+            .stalls_max = odds.stalls_max,
+            .call_share = odds.shares.at(static_cast<std::size_t>(place_kind::call)),
+            .chance = odds.chance,
+            .thread_doublings = odds.thread_doublings,
+            .favours_first_visits = odds.favours_first_visits,
+            .doubling_chance = odds.doubling_chance,
+            .is_eager = odds.is_eager};
 }
 
 thread_wait wait_in(const protocol::record& next, std::int64_t uptime) {
@@ -117,93 +102,49 @@ void program_threads::take_records(std::string& records) {
             protocol::append_record(records, protocol::await_body{}, program_.body_text);
     }
     if (awaits_body_) return;
-    if (const auto watch = sites_ == nullptr ? std::nullopt : sites_->watch(node_)) {
-        watcher_ = std::exchange(sites_, nullptr);
-        depth_ = watch->depth;
-        bool has_instructions = depth_ >= survey_depth::all;
-        if (program_.dumped_stall != 0)
-            protocol::append_record(records, protocol::await_dump{program_.dumped_stall});
-        for (const chosen_visit& each : watch->choices) {
-            const auto number = static_cast<std::uint32_t>(places_.size() + 1);
-            const std::uint32_t place = places_.emplace(each.place, number).first->second;
-            const auto point = point_named(each.place);
-            if (point) protocol::append_record(records, protocol::name_point{*point, place});
-            has_instructions = has_instructions || !point;
-            protocol::append_record(records,
-                                    protocol::choose_visit{place, each.thread, each.ordinal});
-        }
-        protocol::append_record(
-            records, protocol::watch_threads{.surveys_calls = depth_ != survey_depth::none,
-                                             .surveys_generated = depth_ >= survey_depth::all,
-                                             .asks = depth_ == survey_depth::offers,
-                                             .has_instructions = has_instructions,
-                                             .reads_loopback = watch->reads_loopback});
+    const auto watch = sites_ == nullptr ? std::nullopt : sites_->watch(node_);
+    if (!watch) return;
+    watcher_ = std::exchange(sites_, nullptr);
+    // Each surveyed visit may draw a stall, and a trial must not depend on what it reports.
+    needs_.depth = watch->odds ? survey_depth::none : watch->depth;
+    needs_.odds = watch->odds;
+    if (program_.dumped_stall != 0)
+        protocol::append_record(records, protocol::await_dump{program_.dumped_stall});
+    for (const chosen_visit& each : watch->choices) (void)choose(each, records);
+    if (const auto& odds = watch->odds) {
+        const std::uint32_t place = odds->first_visit ? choose(*odds->first_visit, records) : 0;
+        protocol::append_record(records, record_of(*odds, place));
     }
+    const bool has_instructions =
+        needs_.depth >= survey_depth::all || watch->odds ||
+        std::ranges::any_of(needs_.places, [](const auto& it) { return !point_named(it.first); });
+    protocol::append_record(
+        records, protocol::watch_threads{.surveys_calls = needs_.depth != survey_depth::none,
+                                         .surveys_generated = needs_.depth >= survey_depth::all,
+                                         .asks = needs_.depth == survey_depth::offers,
+                                         .has_instructions = has_instructions,
+                                         .reads_loopback = watch->reads_loopback});
+}
+
+std::uint32_t program_threads::choose(const chosen_visit& choice, std::string& records) {
+    const auto number = static_cast<std::uint32_t>(needs_.places.size() + 1);
+    const std::uint32_t place = needs_.places.emplace(choice.place, number).first->second;
+    if (const auto point = point_named(choice.place))
+        protocol::append_record(records, protocol::name_point{*point, place});
+    protocol::append_record(records, protocol::choose_visit{place, choice.thread, choice.ordinal});
+    return place;
 }
 
 // ---- code ----
-
-/// A visit costs two real signals, so a large file gets few for each access.
-program_threads::point_list program_threads::surveyed_points(const code_file& file) const {
-    constexpr std::size_t visits_max = 256;
-    constexpr std::size_t access_visits = 100'000;
-    constexpr std::size_t sampled_accesses = 32'768;
-    std::vector<instruction_site> nearby;
-    for (const auto& [place, number] : places_) {
-        const code_file::function* const owner = file.function_named(place);
-        if (depth_ == survey_depth::neighbours && owner != nullptr)
-            std::ranges::move(sites_in(file, *owner), std::back_inserter(nearby));
-    }
-    const auto offset_of = [](const instruction_site& it) { return it.point.offset; };
-    std::ranges::sort(nearby, {}, offset_of);
-    const auto is_same = [&](const auto& one, const auto& other) {
-        return offset_of(one) == offset_of(other);
-    };
-    nearby.erase(std::unique(nearby.begin(), nearby.end(), is_same), nearby.end());
-    const std::vector<instruction_site>& sites =
-        depth_ >= survey_depth::all ? sites_in(file) : nearby;
-    // Of a runtime such as the JVM, only a sample of the accesses is worth its cost.
-    const std::size_t stride = file.is_of_system() && sites.size() > 2 * sampled_accesses
-                                   ? sites.size() / sampled_accesses
-                                   : 1;
-    point_list points;
-    points.reserve(sites.size());
-    for (const auto& [point, kind] : sites) {
-        const bool is_access = kind == place_kind::access;
-        if (is_access && mix_bits(point.offset) % stride != 0) continue;
-        points.push_back(point);
-        points.back().survey_visits = static_cast<std::uint16_t>(
-            is_access ? std::clamp<std::size_t>(access_visits / sites.size(), 1, visits_max)
-                      : visits_max);
-        points.back().is_per_thread = !is_access && depth_ == survey_depth::all;
-    }
-    return points;
-}
-
-program_threads::point_list program_threads::points_of(const code_file* file) const {
-    point_list points = file == nullptr ? point_list{} : surveyed_points(*file);
-    for (const auto& [place, number] : places_) {
-        if (const auto point = point_in(file, place)) merge(points, *point).place = number;
-    }
-    for (const loop_site& each : program_.loops) {
-        const auto point = point_in(file, each.place);
-        if (!point) continue;
-        protocol::code_point& entry = merge(points, *point);
-        entry.loop_level = each.level;
-        entry.loop_counts = each.counts;
-        entry.loop = protocol::loop_kind{each.kind};
-        entry.loop_first_thread = each.first_thread;
-    }
-    return points;
-}
 
 void program_threads::describe_code(const protocol::record& request, const record_sink& sink) {
     constexpr std::size_t batch_points = protocol::data_bytes_max / sizeof(protocol::code_point);
     const code_file* const file = code_file::open(std::string(request.data),
                                                   request.as<protocol::describe_code>().file_bytes);
     files_.push_back(file);
-    const point_list points =
-        file != nullptr || request.data.empty() ? points_of(file) : point_list{};
+    std::vector<protocol::code_point> points;
+    if (file != nullptr || request.data.empty())
+        points = watched_points(file, needs_, program_.loops);
     std::string records;
     for (std::size_t first = 0; first < points.size(); first += batch_points) {
         const std::size_t count = std::min(batch_points, points.size() - first);
@@ -233,8 +174,9 @@ const program_threads::place_details& program_threads::details_of(
     const std::uint64_t address = file->address_of(report.point).value();
     details = {file->place_of(address), place_kind::access, file->group_of(address),
                file->is_own_code(address)};
-    if (depth_ < survey_depth::all) return details;
-    const std::vector<instruction_site>& sites = sites_in(*file);
+    const code_file::function* const owner = file->function_at(address);
+    if (owner == nullptr || (needs_.depth < survey_depth::all && !needs_.odds)) return details;
+    const auto sites = cached_sites_in(*file, *owner);
     const auto site = std::ranges::lower_bound(sites, report.point, {},
                                                [](const auto& it) { return it.point.offset; });
     if (site != sites.end() && site->point.offset == report.point) details.kind = site->kind;
@@ -251,9 +193,10 @@ void program_threads::visit(const protocol::point_visit& report, const record_si
                                                   .is_own_code = details.is_own_code,
                                                   .thread = report.thread,
                                                   .is_concurrent = can_race,
-                                                  .is_last = report.is_last != 0});
+                                                  .is_last = report.is_last != 0,
+                                                  .drawn_stall = duration(report.drawn_stall)});
+    if (time != duration{0}) stall_ = {.place = details.name, .time = time};
     if (report.asks == 0) return;
-    stall_ = {.place = details.name, .time = time};
     std::string reply;
     protocol::append_record(reply, protocol::reply{time.count()});
     sink(reply);
@@ -358,6 +301,8 @@ void program_threads::apply(context& self, const protocol::record& next, std::in
         goroutines_.add(next);
     } else if (next.is<protocol::goroutines_stuck>()) {
         goroutines_.note_stuck(self, next.as<protocol::goroutines_stuck>());
+    } else if (next.is<protocol::goroutines_unchecked>()) {
+        goroutines_.note_unchecked(self, next.as<protocol::goroutines_unchecked>());
     } else if (next.is<protocol::point_entered>()) {
         coverage_.add(next.as<protocol::point_entered>());
     } else if (next.is<protocol::describe_coverage>()) {

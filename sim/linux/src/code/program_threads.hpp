@@ -17,6 +17,7 @@
 #include "machine_coverage.hpp"
 #include "program_goroutines.hpp"
 #include "requests/loopback_reader.hpp"
+#include "watched_points.hpp"
 
 namespace partita::detail {
 
@@ -51,10 +52,9 @@ class program_threads {
         std::uint64_t group = 0;
         bool is_own_code = false;
     };
-    using point_list = std::vector<protocol::code_point>;
 
-    [[nodiscard]] point_list surveyed_points(const code_file&) const;
-    [[nodiscard]] point_list points_of(const code_file*) const;
+    /// Returns the number of its place.
+    [[nodiscard]] std::uint32_t choose(const chosen_visit&, std::string& records);
     void describe_code(const protocol::record&, const record_sink&);
     [[nodiscard]] const place_details& details_of(const protocol::point_visit&);
     void visit(const protocol::point_visit&, const record_sink&);
@@ -69,9 +69,8 @@ class program_threads {
     thread_site_port* watcher_ = nullptr;
     bool has_sent_settings_ = false;
     bool awaits_body_;
-    survey_depth depth_ = survey_depth::none;
-    std::map<std::string, std::uint32_t> places_;  // the chosen ones, with their numbers
-    std::vector<const code_file*> files_;          // by their number less 1; null: generated code
+    point_needs needs_;
+    std::vector<const code_file*> files_;  // by their number less 1; null: generated code
     std::map<std::tuple<std::uint32_t, std::uint32_t, std::uint32_t>, place_details> details_;
     thread_position position_;  // for the next record of a thread
     thread_stall stall_;        // the last one

@@ -19,8 +19,9 @@ constexpr std::size_t full_strand_bytes = 1 << 20;
 constexpr std::size_t mapping_bytes = 32 << 10;
 /// Each takes a descriptor.
 constexpr std::size_t borrowed_snapshots_max = 128;
-/// Where several trials have parted, a snapshot need only save this much time.
-constexpr std::chrono::nanoseconds junction_saving_min = std::chrono::milliseconds(1);
+/// Where several trials have parted, a snapshot need only save this much time. The start of the
+/// smallest test program takes longer.
+constexpr std::chrono::nanoseconds junction_saving_min = std::chrono::microseconds(250);
 
 std::uint64_t digest_after(const tree_position& position, const record_span& input) {
     constexpr std::hash<std::string_view> hash_of;

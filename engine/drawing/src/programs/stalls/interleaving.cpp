@@ -1,99 +1,182 @@
 #include "interleaving.hpp"
 
 #include <algorithm>
+#include <array>
+#include <bit>
+#include <chrono>
+#include <iterator>
+#include <map>
+#include <numeric>
+#include <string_view>
+#include <vector>
 
 #include <partita/faults/generators.hpp>
+#include <partita/faults/thread_site.hpp>
+#include <partita/trials/delays.hpp>
 
 #include "search/odds.hpp"
 
 namespace partita::detail {
 namespace {
 
-using thread_visits_list = std::vector<const place_visits*>;
+using namespace std::chrono_literals;
 
-std::uint64_t count_of(const place_visits& visits) { return visits.last - visits.first + 1; }
+using counts_by_kind = std::array<std::uint64_t, place_kinds>;
 
-/// Which places an interleaving has.
-class place_filter {
-   public:
-    place_filter(const place_table& table, trial_purpose purpose)
-        : is_own_only_(table.has_own_code()) {
-        if (purpose == trial_purpose::survey) return;
-        takes_only_calls_ = *gen::seldom();
-        takes_calls_ = *gen::seldom() && *gen::seldom();
-        takes_accesses_ = *gen::seldom();
-        is_own_only_ = is_own_only_ && !*gen::seldom();
+constexpr auto call = static_cast<std::size_t>(place_kind::call);
+constexpr auto lock = static_cast<std::size_t>(place_kind::lock);
+constexpr auto atomic = static_cast<std::size_t>(place_kind::atomic);
+constexpr auto access = static_cast<std::size_t>(place_kind::access);
+
+/// How often a trial comes to some places.
+struct visit_counts {
+    counts_by_kind all{};
+    counts_by_kind first{};  ///< the nth visit of a place counts as about 1/n
+
+    void add(const place_visits& visits) {
+        const std::uint64_t count = visits.last - visits.first + 1;
+        all.at(visits.kind) += count;
+        first.at(visits.kind) += 1 + 2 * (std::bit_width(count) - 1U) / 3;
     }
-
-    [[nodiscard]] bool takes(const place_visits& place) const {
-        const auto kind = static_cast<place_kind>(place.kind);
-        // A window opens if one thread waits at a call while the others pass different ones.
-        if (takes_only_calls_) return kind == place_kind::call && *gen::one_in(odds::few_places);
-        if (kind == place_kind::call) return takes_calls_;
-        return (place.is_own_code || !is_own_only_) &&
-               (kind != place_kind::access || takes_accesses_);
-    }
-
-   private:
-    bool takes_only_calls_ = false;
-    bool takes_calls_ = false;
-    bool takes_accesses_ = false;
-    bool is_own_only_;
 };
 
-/// Returns the places of each thread. Goroutines move between threads, so sometimes all threads
-/// count as one.
-std::vector<thread_visits_list> draw_places(const place_table& table, trial_purpose purpose) {
-    const place_filter filter(table, purpose);
-    const bool is_by_thread = *gen::coin();
-    std::map<std::uint32_t, thread_visits_list> by_thread;
-    for (const auto& [name, place] : table.places()) {
-        if (!filter.takes(place.front())) continue;
-        for (const place_visits& each : place) {
-            if ((each.thread != 0) == is_by_thread) by_thread[each.thread].push_back(&each);
-        }
-    }
-    std::vector<thread_visits_list> threads;
-    threads.reserve(by_thread.size());
-    for (auto& [number, places] : by_thread) threads.push_back(std::move(places));
-    return threads;
+struct reached_function {
+    std::vector<const place_visits*> places{};
+    bool synchronises = false;
+};
+
+/// A file without symbols is not one function, so each of its places stands for itself.
+std::string_view function_key_of(std::string_view place) {
+    return place.find('@') == std::string_view::npos ? function_of_place(place) : place;
 }
 
-/// Adds all visits if they fit into `share`, and otherwise a sample in which each place counts
-/// the same.
-void add_visits(const thread_visits_list& places, std::uint64_t share,
-                std::vector<site_label>& labels) {
-    std::uint64_t total = 0;
-    for (const place_visits* each : places) total += count_of(*each);
-    if (total > share) {
-        for (std::uint64_t index = 0; index < share; ++index) {
-            const place_visits& each = *gen::pick(places);
-            labels.push_back(label_of(each, each.first + draw_offset(count_of(each))));
-        }
-        return;
+/// The runtime of a language has far more places than the program, and seldom the race.
+std::vector<reached_function> draw_candidates(const place_table& table) {
+    const bool takes_libraries = !table.has_own_code() || *gen::one_in(6);
+    std::map<std::uint64_t, bool> takes_group;
+    std::vector<reached_function> functions;
+    for (const auto& [name, place] : table.places()) {
+        const place_visits& visits = place.front();
+        if (visits.kind == call || (!visits.is_own_code && !takes_libraries)) continue;
+        const auto [group, is_new] = takes_group.try_emplace(visits.group);
+        if (is_new) group->second = *gen::coin();
+        if (!visits.is_own_code && !group->second) continue;
+        if (functions.empty() ||
+            function_key_of(functions.back().places.front()->place) != function_key_of(name))
+            functions.emplace_back();
+        functions.back().places.push_back(&visits);
+        if (visits.kind != access) functions.back().synchronises = true;
     }
-    // A thread that skips some stalls overtakes the others.
-    const bool skips = *gen::coin();
-    for (const place_visits* each : places) {
-        for (std::uint64_t ordinal = each->first; ordinal <= each->last; ++ordinal) {
-            if (!skips || *gen::coin()) labels.push_back(label_of(*each, ordinal));
-        }
+    return functions;
+}
+
+/// Those that synchronise come first, because most others touch nothing that is shared.
+std::vector<reached_function> draw_functions(const place_table& table) {
+    constexpr std::ptrdiff_t functions_max = 96;
+    std::vector<reached_function> functions = draw_candidates(table);
+    if (std::ssize(functions) <= functions_max) return functions;
+    gen::shuffle(functions);
+    const auto others = std::ranges::stable_partition(functions, &reached_function::synchronises);
+    const std::ptrdiff_t kept = std::max(functions_max / 2, functions_max - std::ssize(others));
+    if (others.begin() - functions.begin() > kept)
+        functions.erase(functions.begin() + kept, others.begin());
+    functions.resize(functions_max);
+    return functions;
+}
+
+/// With a few places of a loop, a thread comes to the same window several times. But each of a few
+/// visits may be needed.
+std::uint32_t draw_share(std::uint64_t visits) {
+    constexpr std::uint64_t halvings_max = 2;
+    const std::uint64_t halvings = std::bit_width(visits / odds::timed_visits_max);
+    return stall_odds::whole >> *gen::below(std::min(halvings, halvings_max) + 1);
+}
+
+std::uint64_t expected_visits(const counts_by_kind& visits, const stall_odds& odds) {
+    return 1 +
+           std::inner_product(visits.begin(), visits.end(), odds.shares.begin(), std::uint64_t{0}) /
+               stall_odds::whole;
+}
+
+void draw_shares(const place_table& table, const counts_by_kind& visits, stall_odds& odds) {
+    constexpr std::uint32_t own_kibibytes_min = 16;
+    constexpr std::uint32_t own_kibibytes_max = 1 << 16;
+    // Without any instruction, the program may be one that notices breakpoints.
+    const bool has_only_calls = table.count(place_kind::call) == table.places().size();
+    if (has_only_calls || *gen::one_in(odds.is_eager ? 2 : 8))
+        odds.shares[call] = draw_share(visits[call]);
+    if (has_only_calls) return;
+    odds.shares[lock] = odds.shares[atomic] = draw_share(visits[lock] + visits[atomic]);
+    // Most accesses touch nothing that is shared, but an atomic load is one of them too.
+    if (visits[lock] + visits[atomic] == 0 || *gen::coin())
+        odds.shares[access] = std::min(odds.shares[lock], draw_share(visits[access]));
+    // Code that no trial has reached may be anywhere. Each doubling gets the same work.
+    odds.own_kibibytes = own_kibibytes_min;
+    while (odds.own_kibibytes < own_kibibytes_max && *gen::coin()) odds.own_kibibytes *= 2;
+}
+
+/// Returns the visits of all places in the chosen functions, and of all calls.
+visit_counts draw_places(const place_table& table, stall_odds& odds) {
+    // Each takes two real signals, so these cost about as much as the start of a small program.
+    constexpr std::uint64_t visits_max = 600;
+    visit_counts visits;
+    for (const reached_function& each : draw_functions(table)) {
+        odds.functions.push_back(each.places.front()->place);
+        for (const place_visits* const place : each.places) visits.add(*place);
     }
+    for (const auto& [name, place] : table.places()) {
+        if (place.front().kind == call) visits.add(place.front());
+    }
+    draw_shares(table, visits.all, odds);
+    const auto cost_of = [&](std::size_t it) { return visits.all.at(it) * odds.shares.at(it); };
+    while (expected_visits(visits.all, odds) > visits_max)
+        odds.shares.at(std::ranges::max(std::array{call, lock, atomic, access}, {}, cost_of)) /= 2;
+    return visits;
+}
+
+/// Returns about how many visits take time.
+std::int64_t draw_timed_visits(const visit_counts& visits, stall_odds& odds) {
+    const std::int64_t most = odds.is_eager ? odds::stalls_max : odds::timed_visits_max;
+    const std::int64_t allowed = std::max(odds.stalls_max, 1U);
+    const auto all = static_cast<std::int64_t>(expected_visits(visits.all, odds));
+    // Only this gives each order of a short test about the same chance.
+    if (all <= std::min(most, allowed) && !*gen::seldom()) return all;
+    const std::int64_t count = std::min(*gen::magnitude(odds::timed_visits_min, most), allowed);
+    odds.favours_first_visits = *gen::coin();
+    odds.chance = static_cast<std::uint32_t>(
+        stall_odds::whole * static_cast<std::uint64_t>(count) /
+        expected_visits(odds.favours_first_visits ? visits.first : visits.all, odds));
+    return count;
 }
 
 }  // namespace
 
-// Threads that race were often started together, and after those of the runtime.
-std::vector<site_label> draw_interleaving(const place_table& table, trial_purpose purpose) {
-    const std::vector<thread_visits_list> threads = draw_places(table, purpose);
-    if (threads.empty()) return {};
-    const std::uint64_t count = std::min<std::uint64_t>(2 + *gen::below(3), threads.size());
-    const std::uint64_t first_max = threads.size() - count;
-    const std::uint64_t first = first_max - draw_offset(first_max + 1);
-    std::vector<site_label> labels;
-    for (std::uint64_t index = first; index < first + count; ++index)
-        add_visits(threads[index], odds::stalls_max / count, labels);
-    return labels;
+stall_pace draw_pace(bool is_eager) {
+    // Go needs about ten microseconds to move a goroutine to another thread.
+    constexpr std::array<duration, 3> units{10us, 30us, 100us};
+    // CPython passes its lock to another thread after 5 ms.
+    constexpr std::array<duration, 4> eager_units{200us, 2ms, 6ms, 6ms};
+    return {is_eager, is_eager ? gen::pick(eager_units) : gen::pick(units)};
+}
+
+stall_odds draw_interleaving(const place_table& table, stall_pace pace,
+                             const stall_limits& limits) {
+    constexpr std::uint32_t doubling_chance = stall_odds::whole * 2 / 5;
+    constexpr std::int64_t units_per_stall = 4;  // on average, with all doublings
+    stall_odds odds{.seed = *gen::seed(),
+                    .is_eager = pace.is_eager,
+                    .length_min = limits.length.value_or(delay_unit),
+                    .delay_max = limits.delay_max,
+                    .stalls_max = limits.stalls_max};
+    const visit_counts visits = draw_places(table, odds);
+    odds.doubling_chance = *gen::seldom() ? 0 : doubling_chance;
+    odds.thread_doublings = *gen::seldom() ? 2 : 0;
+    odds.names_threads = *gen::coin();
+    const std::int64_t steps = draw_timed_visits(visits, odds);
+    odds.unit = std::clamp(limits.delay_max / (units_per_stall * steps), delay_unit, pace.unit);
+    // By then, the other threads have taken all their steps.
+    odds.length_max = limits.length.value_or(odds.unit * units_per_stall * 2 * steps);
+    return odds;
 }
 
 }  // namespace partita::detail

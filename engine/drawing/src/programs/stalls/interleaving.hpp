@@ -1,15 +1,29 @@
 #pragma once
 
+#include <cstdint>
+#include <optional>
+
 #include <engine/editing/place_table.hpp>
 
+/// Call these functions within rc::gen::exec.
 namespace partita::detail {
 
-/// A survey should reach new code of the program itself, and a test may look anywhere.
-enum class trial_purpose : std::uint8_t { test, survey };
+/// The members of stall_odds that say how long its stalls are.
+struct stall_pace {
+    bool is_eager = false;
+    duration unit{0};
+};
+[[nodiscard]] stall_pace draw_pace(bool is_eager);
 
-/// Returns many visits of a few threads. Short stalls at all of them interleave those threads step
-/// by step. That finds races which need several switches, and those in a runtime whose own places
-/// outnumber the program's. May be empty.
-[[nodiscard]] std::vector<site_label> draw_interleaving(const place_table&, trial_purpose);
+/// What the plan and the search allow in one trial.
+struct stall_limits {
+    duration delay_max{0};
+    std::uint32_t stalls_max = 0;
+    std::optional<duration> length{};  ///< of each stall, if the plan names it
+};
+
+/// The odds of a trial that decides as it runs which thread is next. The table only says where such
+/// a trial should look, and how much that costs.
+[[nodiscard]] stall_odds draw_interleaving(const place_table&, stall_pace, const stall_limits&);
 
 }  // namespace partita::detail

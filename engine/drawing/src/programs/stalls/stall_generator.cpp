@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 
+#include <partita/faults/drawn_stalls.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/generators.hpp>
 #include <partita/faults/kind.hpp>
@@ -27,6 +28,18 @@ constexpr duration long_scale = std::chrono::seconds(1);
 bool has_several_processors(const schedule& input) {
     const auto entry = input.application.parameters.find(std::string(processors_parameter));
     return entry != input.application.parameters.end() && entry->second == several_processors;
+}
+
+std::optional<drawn_stalls> draw_in(const application_reference& world) {
+    const auto entry = world.parameters.find(std::string(drawn_stalls_parameter));
+    if (entry == world.parameters.end()) return std::nullopt;
+    return parse_drawn_stalls(entry->second).value();
+}
+
+/// An interpreter is never small, because its executable counts as the program's own code.
+bool is_small_program(const place_table& table) {
+    constexpr std::size_t own_places_max = 2'000;
+    return table.has_own_code() && table.own_count() <= own_places_max;
 }
 
 /// A kind with a single place would otherwise get the same stall again and again.
@@ -65,29 +78,45 @@ bool stall_generator::has_loopback() const {
                                [](const auto& it) { return has_loopback_places(it.second); });
 }
 
-/// Later surveys have stalls and other seeds, so they reach the code for contention and for other
-/// orders too. One costs about 25 trials, so the gaps between them grow.
+/// A program may run other code on several processors, so that world has a survey of its own.
 std::optional<schedule> stall_generator::next_survey() {
-    constexpr std::uint64_t trials_per_survey = 16;
     schedule draft = base_;
-    if (surveys_ == 0) {
-        ++surveys_;
-        return draft;
-    }
-    if (!has_places() || !plan_.allows(fault_kind::stall)) return std::nullopt;
-    if (surveys_ == 1 && varies_processors_) {
+    if (surveys_ == 1 && varies_processors_ && has_places() && plan_.allows(fault_kind::stall)) {
         draft.application.parameters[std::string(processors_parameter)] = several_processors;
-    } else if (trials_ >= trials_per_survey * surveys_ * (surveys_ - 1) + trials_per_survey) {
-        vary_world(draft, false);
-        add_stalls(draft, trial_purpose::survey);
-    } else {
+    } else if (surveys_ != 0) {
         return std::nullopt;
     }
     ++surveys_;
     return draft;
 }
 
-void stall_generator::learn(const schedule& input, const trial_report& report) {
+stall_generator::node_tables& stall_generator::tables_for(const schedule& input) {
+    return tables_.at(varies_processors_ && has_several_processors(input) ? 1 : 0);
+}
+
+const place_visits* stall_generator::learn_places(const schedule& input,
+                                                  const trial_report& report) {
+    const auto is_known = [&](const place_visits& visits) {
+        return std::ranges::any_of(tables_, [&](const node_tables& it) {
+            return it.contains(visits.node) && it.at(visits.node).places().contains(visits.place);
+        });
+    };
+    const place_visits* first_new = nullptr;
+    for (const place_visits& each : report.tally.places) {
+        if (!plan_.covers(node_id(each.node)) ||
+            (!plan_.allows(fault_kind::stall) && !each.place.starts_with(loopback_prefix)))
+            continue;
+        if (each.is_own_code && each.thread == 0 && !is_known(each) &&
+            (first_new == nullptr || each.earlier_stalls < first_new->earlier_stalls))
+            first_new = &each;
+        tables_for(input)[each.node].add(each);
+        if (has_body_) sweep_.add(each);
+    }
+    return first_new;
+}
+
+void stall_generator::learn(const application_reference& drawn, const schedule& input,
+                            const trial_report& report) {
     // A trial lasts whole seconds, but a runner prints until its end.
     if (const auto& lines = report.tally.timeline.lines; trials_++ == 0)
         usual_time_ = lines.empty() ? report.tally.time : lines.back().time;
@@ -95,13 +124,13 @@ void stall_generator::learn(const schedule& input, const trial_report& report) {
     start_work_ = report.tally.start_work;
     work_in_seed_ += report.work;
     if (ladder_) ladder_->learn(input, report);
-    node_tables& tables = tables_.at(varies_processors_ && has_several_processors(input) ? 1 : 0);
-    for (const place_visits& each : report.tally.places) {
-        if (!plan_.covers(node_id(each.node)) ||
-            (!plan_.allows(fault_kind::stall) && !each.place.starts_with(loopback_prefix)))
-            continue;
-        tables[each.node].add(each);
-        if (has_body_) sweep_.add(each);
+    const place_visits* const first_new = learn_places(input, report);
+    if (const std::optional<drawn_stalls> draw = draw_in(drawn)) {
+        draw_counts& counts = draws_.at(draw->odds.is_eager ? 1 : 0);
+        ++counts.trials;
+        counts.with_stalls += report.drawn_stalls.size() > 1 ? 1 : 0;
+        if (report.verdict == verdict::holds)
+            rare_orders_.learn(input, report, draw->odds, first_new);
     }
     for (std::size_t index = 0; index < input.deviations.size(); ++index) {
         const deviation& each = input.deviations[index];
@@ -121,6 +150,18 @@ const stall_generator::node_tables::value_type& stall_generator::draw_node(
         tables, [&](const auto& it) { return is_any || servers_.contains(it.first) ? 1U : 0U; });
 }
 
+/// Another seed repeats all that precedes the body, such as the imports of an interpreter. Even a
+/// cheap start takes longer than a small test, but a runtime may draw all its chance from it.
+bool stall_generator::shares_start() const {
+    constexpr std::uint64_t cheap_start_work = 20'000;
+    if (start_work_ <= cheap_start_work)
+        return start_work_ != 0 && trials_ > odds::small_test_trials && !*gen::seldom();
+    // A test without threads has little else to vary.
+    const std::uint64_t work_per_start_work =
+        is_of_test_ && !has_wakeups_ ? 1 : odds::work_per_boot_work;
+    return work_in_seed_ < work_per_start_work * start_work_;
+}
+
 /// A program may draw its whole workload at its start.
 void stall_generator::vary_world(schedule& draft, bool keeps_world) {
     constexpr std::uint64_t seeds = 1'000'000;
@@ -129,17 +170,12 @@ void stall_generator::vary_world(schedule& draft, bool keeps_world) {
     if (keeps_world && fault_count(draft) != 0) return;
     if (varies_processors_) {
         parameters.erase(std::string(processors_parameter));
-        if (!tables_.back().empty() && !*gen::seldom())
+        if (!tables_.back().empty() && !*gen::one_in(8))
             parameters.emplace(processors_parameter, several_processors);
     }
     if (keeps_world || *gen::seldom()) return;
     const std::string seed = std::to_string(1 + *gen::below(seeds));
-    // Another seed repeats all that precedes the body, such as the imports of an interpreter.
-    constexpr std::uint64_t cheap_start_work = 20'000;
-    // A test without threads has little else to vary.
-    const std::uint64_t work_per_start_work =
-        is_of_test_ && !has_wakeups_ ? 1 : odds::work_per_boot_work;
-    if (start_work_ > cheap_start_work && work_in_seed_ < work_per_start_work * start_work_) {
+    if (shares_start()) {
         if (!parameters.contains("seed"))
             parameters.try_emplace(std::string(late_seed_parameter), seed);
         return;
@@ -220,14 +256,52 @@ void stall_generator::add_long_stalls(const place_table& table, schedule& draft)
     }
 }
 
-void stall_generator::add_interleaving(const place_table& table, trial_purpose purpose,
-                                       schedule& draft) {
-    using namespace std::chrono_literals;
-    // CPython passes its lock to another thread after 5 ms.
-    constexpr std::array<duration, 4> scales{200us, 2ms, 6ms, 6ms};
-    const duration scale = gen::pick(scales);
-    const std::vector<site_label> sites = draw_interleaving(table, purpose);
-    for (const site_label& each : sites) add_stall(draft, each, draw_length(scale));
+/// A race in an interpreter or a server often needs a stall that outlasts a time slice or a request.
+/// Where the threads seldom run at the same time, a trial finds few moments for a stall of its own.
+std::optional<stall_pace> stall_generator::draw_pace_for(const place_table& table) const {
+    constexpr std::uint64_t usual = 100;
+    const bool is_small = is_small_program(table);
+    const auto weight_of = [&](std::uint64_t weight, const draw_counts& counts) {
+        return 1 + weight * counts.with_stalls / counts.trials;
+    };
+    const std::size_t choice =
+        *gen::weighted_index({weight_of(is_small ? 12 * usual : usual, draws_.front()),
+                              weight_of(usual, draws_.back()), 3 * usual});
+    return choice == draws_.size() ? std::nullopt : std::optional(draw_pace(choice == 1));
+}
+
+void stall_generator::interleave(const std::string& node, const place_table& table, stall_pace pace,
+                                 schedule& draft, const std::optional<chosen_visit>& first_visit) {
+    const auto& sizes = plan_.sizes.at(static_cast<std::size_t>(fault_kind::stall));
+    const std::size_t allowed =
+        std::min<std::size_t>(plan_.most_of(fault_kind::stall), odds::stalls_max);
+    const std::size_t stalls = std::min(stall_count(draft) - stall_count(base_), allowed);
+    const duration delay = std::min(delay_of(draft) - delay_of(base_), drawn_delay_max);
+    stall_limits limits{.delay_max = std::min(draw_delay_max(), drawn_delay_max - delay),
+                        .stalls_max = static_cast<std::uint32_t>(allowed - stalls)};
+    if (!sizes.empty()) {
+        limits.length = gen::pick(sizes);
+        limits.delay_max = *limits.length * limits.stalls_max;
+    }
+    drawn_stalls draw{node, draw_interleaving(table, pace, limits)};
+    draw.odds.first_visit = first_visit;
+    if (first_visit) draw.odds.functions.push_back(first_visit->place);
+    if (!first_visit && draw.odds.stalls_max > 1) {
+        const std::size_t others = draft.deviations.size();
+        add_at_exit(table, draw.odds.length_max, draft);
+        if (draft.deviations.size() != others) {
+            --draw.odds.stalls_max;
+            bound_delay(draft, others, limits.delay_max / 2);
+            draw.odds.delay_max -= std::min(delay_of(draft) - delay_of(base_), limits.delay_max);
+        }
+    }
+    draft.application.parameters[std::string(drawn_stalls_parameter)] = to_text(draw);
+}
+
+void stall_generator::continue_rare_order(schedule& draft) {
+    const rare_orders::order& order = rare_orders_.take_turn();
+    draft = order.schedule;
+    interleave(order.node, tables_for(draft).at(order.node), order.pace, draft, order.visit);
 }
 
 /// One stall has all the delay of its trial, so it outlasts all that such a delay can.
@@ -237,67 +311,64 @@ void stall_generator::add_at_exchange(schedule& draft) {
 
 /// Otherwise a process often ends before its other threads have run. A survey has this place only
 /// if one of them could run. Computing takes no time, so they need only the time of their stalls.
-void stall_generator::add_at_exit(const place_table& table, schedule& draft) {
+void stall_generator::add_at_exit(const place_table& table, duration others_delay,
+                                  schedule& draft) {
     const auto exit = table.places().find("exit_group");
     if (exit == table.places().end() || !*gen::seldom()) return;
-    const duration length = ladder_ ? std::min(delay_of(draft) + drawn_stall_min, drawn_stall_max)
+    const duration length = ladder_ ? std::min(others_delay + drawn_stall_min, drawn_stall_max)
                                     : draw_length(long_scale);
     add_stall(draft, draw_visits(exit->second, 1).front(), length);
 }
 
+duration stall_generator::draw_delay_max() { return ladder_ ? ladder_->draw() : drawn_delay_max; }
+
 /// Shortens the deviations from `first` on, which are stalls. One factor keeps their proportions,
 /// and with these the order of the threads.
-void stall_generator::bound_delay(schedule& draft, std::size_t first) {
+void stall_generator::bound_delay(schedule& draft, std::size_t first, duration total) {
     if (!plan_.sizes.at(static_cast<std::size_t>(fault_kind::stall)).empty()) return;
     const auto begin = draft.deviations.begin() + static_cast<std::ptrdiff_t>(first);
     schedule added;
     added.deviations.assign(begin, draft.deviations.end());
-    added = with_delay_within(std::move(added), ladder_ ? ladder_->draw() : drawn_delay_max);
+    added = with_delay_within(std::move(added), total);
     std::ranges::move(added.deviations, begin);
 }
 
 void stall_generator::add_stalls(schedule& draft, bool keeps_world) {
+    if (rare_orders_.has_turn() && *gen::coin()) return continue_rare_order(draft);
     vary_world(draft, keeps_world);
-    add_stalls(draft, trial_purpose::test);
-}
-
-void stall_generator::add_stalls(schedule& draft, trial_purpose purpose) {
-    const bool is_survey = purpose == trial_purpose::survey;
-    const bool is_parallel = varies_processors_ && has_several_processors(draft);
-    const auto& [node, table] = draw_node(tables_.at(is_parallel ? 1 : 0));
+    const auto& [node, table] = draw_node(tables_for(draft));
     const std::size_t others = draft.deviations.size();
-    if (!is_survey && has_loopback_kinds_ && has_loopback_places(table) &&
+    if (has_loopback_kinds_ && has_loopback_places(table) &&
         (!plan_.allows(fault_kind::stall) || *gen::one_in(odds::trials_per_unusual_noise))) {
         add_loopback_faults(table, plan_, draft);
         if (plan_.sizes.at(static_cast<std::size_t>(fault_kind::loopback_delay)).empty())
-            bound_delay(draft, others);
+            bound_delay(draft, others, draw_delay_max());
         draft = canonical(std::move(draft));
         return;
     }
-    if (!is_survey && !sweep_.empty() && *gen::seldom()) {
+    // The first turns of the sweep are at the test's own exchanges, and later ones at the runtime's.
+    const bool has_swept = is_small_program(table) && trials_ > odds::small_test_trials;
+    if (!sweep_.empty() && *gen::seldom() && (!has_swept || *gen::seldom())) {
         add_at_exchange(draft);
-        bound_delay(draft, others);
+        bound_delay(draft, others, draw_delay_max());
         draft = canonical(std::move(draft));
         return;
     }
-    add_in_table(table, purpose, draft);
-    add_at_exit(table, draft);
+    if (const auto pace = draw_pace_for(table)) return interleave(node, table, *pace, draft);
+    add_in_table(table, draft);
+    add_at_exit(table, delay_of(draft), draft);
     bound_stalls(draft, others);
 }
 
-void stall_generator::add_in_table(const place_table& table, trial_purpose purpose,
-                                   schedule& draft) {
+void stall_generator::add_in_table(const place_table& table, schedule& draft) {
     constexpr std::uint64_t many_accesses = 1'000;
     const std::size_t others = draft.deviations.size();
-    const bool is_survey = purpose == trial_purpose::survey;
-    if (!is_survey && table.count(place_kind::access) > many_accesses && *gen::coin()) {
+    if (table.count(place_kind::access) > many_accesses && *gen::coin()) {
         if (*gen::coin()) {
             add_long_stalls(table, draft);
         } else {
             add_at_accesses(table, draft);
         }
-    } else if (is_survey || *gen::coin()) {
-        add_interleaving(table, purpose, draft);
     }
     if (draft.deviations.size() == others) add_at_places(table, 1, draft);
 }
@@ -308,7 +379,7 @@ void stall_generator::bound_stalls(schedule& draft, std::size_t others) {
         const auto index = others + *gen::below(draft.deviations.size() - others);
         draft.deviations.erase(draft.deviations.begin() + static_cast<std::ptrdiff_t>(index));
     }
-    bound_delay(draft, others);
+    bound_delay(draft, others, draw_delay_max());
     draft = canonical(std::move(draft));
 }
 

@@ -13,12 +13,13 @@
 #include "exchange_sweep.hpp"
 #include "fault_places.hpp"
 #include "interleaving.hpp"
+#include "rare_orders.hpp"
 
 namespace partita::detail {
 
-/// Adds stalls, and the faults of the loopback interface, to the schedules of a random search. It
-/// draws them from the places that *surveys* have reached: a few trials that ask for
-/// wanted::survey. Call all that draws within rc::gen::exec.
+/// Adds stalls, and the faults of the loopback interface, to the schedules of a random search. Most
+/// trials draw their stalls as they run. The others get them at known places: those of such trials,
+/// and of *surveys*, which ask for wanted::survey. Call all that draws within rc::gen::exec.
 class stall_generator {
    public:
     /// `base` is the undisturbed schedule, and must outlive this. Requires: applies_to() the plan.
@@ -28,7 +29,8 @@ class stall_generator {
 
     /// Returns a schedule that should be surveyed before the next batch, if there is one.
     [[nodiscard]] std::optional<schedule> next_survey();
-    void learn(const schedule&, const trial_report&);
+    /// `drawn` is what the trial was drawn with, and the schedule names the stalls that it had.
+    void learn(const application_reference& drawn, const schedule&, const trial_report&);
     /// In place of learn(), for the survey of a trial with drawn faults.
     void learn_in_fault(const schedule& faults, const trial_report&);
     [[nodiscard]] const fault_places& places_in_faults() const { return in_faults_; }
@@ -54,18 +56,27 @@ class stall_generator {
     using node_tables = fault_places::node_tables;
 
     [[nodiscard]] const node_tables::value_type& draw_node(const node_tables&);
-    void add_stalls(schedule&, trial_purpose);
+    [[nodiscard]] bool shares_start() const;
+    [[nodiscard]] node_tables& tables_for(const schedule&);
+    /// Returns the first place of the program's own code that no earlier trial has reached, or null.
+    const place_visits* learn_places(const schedule&, const trial_report&);
     /// Keeps the stalls that follow `others` other deviations within the plan and the bound of
     /// their delay.
     void bound_stalls(schedule&, std::size_t others);
     void add_at_places(const place_table&, std::int64_t places_min, schedule&);
-    void add_interleaving(const place_table&, trial_purpose, schedule&);
+    void interleave(const std::string& node, const place_table&, stall_pace, schedule&,
+                    const std::optional<chosen_visit>& first_visit = {});
+    /// Returns nothing for a trial whose stalls are at known places.
+    [[nodiscard]] std::optional<stall_pace> draw_pace_for(const place_table&) const;
+    void continue_rare_order(schedule&);
     void add_long_stalls(const place_table&, schedule&);
     void add_at_accesses(const place_table&, schedule&);
-    void add_in_table(const place_table&, trial_purpose, schedule&);
+    void add_in_table(const place_table&, schedule&);
     void add_at_exchange(schedule&);
-    void add_at_exit(const place_table&, schedule&);
-    void bound_delay(schedule&, std::size_t first);
+    /// `others_delay` is how long the other threads may stall.
+    void add_at_exit(const place_table&, duration others_delay, schedule&);
+    void bound_delay(schedule&, std::size_t first, duration total);
+    [[nodiscard]] duration draw_delay_max();
     [[nodiscard]] duration draw_length(duration scale);
 
     const schedule& base_;
@@ -85,6 +96,12 @@ class stall_generator {
     std::optional<delay_ladder> ladder_;  // only for a single program, and lengths that are drawn
     std::uint64_t trials_ = 0;
     std::uint64_t surveys_ = 0;
+    struct draw_counts {
+        std::uint64_t trials = 1;
+        std::uint64_t with_stalls = 1;
+    };
+    std::array<draw_counts, 2> draws_;  // by stall_pace::is_eager
+    rare_orders rare_orders_;
     fault_places in_faults_;
     std::set<std::pair<std::string, std::string>> used_;  // nodes and places
 };

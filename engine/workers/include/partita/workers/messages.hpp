@@ -62,7 +62,8 @@ PARTITA_MESSAGE(excused_trials, id, subjects, trials, example)
 PARTITA_MESSAGE(excuse_counts, entries)
 PARTITA_MESSAGE(violation, property, kind, explanation, identity, failure, event, excuse)
 PARTITA_MESSAGE(function_outcomes, function, ok, failed, unknown)
-PARTITA_MESSAGE(place_visits, node, place, kind, group, is_own_code, thread, first, last, has_more)
+PARTITA_MESSAGE(place_visits, node, place, kind, group, is_own_code, thread, first, last, has_more,
+                earlier_stalls)
 PARTITA_MESSAGE(output_mark, node, wording, time)
 PARTITA_MESSAGE(site_traffic, request, connection, protocol, begins_request, begins_reply)
 PARTITA_MESSAGE(children_mark, node, has_children, time)
@@ -84,7 +85,7 @@ PARTITA_MESSAGE(assertion_status, name, location, is_always, must_be_reached, is
 PARTITA_MESSAGE(trial_report, verdict, violation, trace_hash, met, offers, lost, sites, occurred,
                 tally, virtual_time, overlapping, vain, waits, contested, commuting, unobservable,
                 named_holds, amendments, work, assertions, excuses, output_hash, is_timed_out,
-                fixed_ordinals, has_drawn, drawn_arguments)
+                fixed_ordinals, has_drawn, drawn_arguments, drawn_stalls)
 PARTITA_MESSAGE(operation, command, invoked, responded, response, invoked_position,
                 responded_position, step, shown)
 PARTITA_MESSAGE(counters, events, virtual_time)

@@ -65,6 +65,12 @@ struct goroutine_leak {
 };
 PARTITA_MESSAGE(goroutine_leak, goroutines)
 
+/// A test program of Go has exited with 0 and with blocked goroutines, which may be such a leak.
+struct unchecked_goroutines {
+    std::string obstacle;  ///< `plug-ins`
+};
+PARTITA_MESSAGE(unchecked_goroutines, obstacle)
+
 /// Why trials cannot read the goroutines of this test program of Go. Empty if they can, and for
 /// other files.
 [[nodiscard]] std::string unread_goroutines_in(const std::string& executable);

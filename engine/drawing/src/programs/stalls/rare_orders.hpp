@@ -1,0 +1,42 @@
+#pragma once
+
+#include <cstdint>
+#include <list>
+#include <string>
+
+#include <partita/runtime/thread_site_port.hpp>
+#include <partita/schedules/trial.hpp>
+
+#include "interleaving.hpp"
+
+namespace partita::detail {
+
+/// The orders of threads that have led to code which the usual order does not reach. A race in that
+/// code needs such an order and then another, so later trials repeat the first and draw the second.
+/// The output depends only on the sequence of calls.
+class rare_orders {
+   public:
+    struct order {
+        partita::schedule schedule;  ///< has only the stalls before `visit`
+        std::string node;
+        chosen_visit visit;
+        stall_pace pace;
+        std::uint64_t arrivals = 0;  ///< about how many trials have reached it
+    };
+
+    /// Takes a trial that has drawn its stalls, which end its schedule. `first_new` is the first
+    /// place in it that no earlier trial has reached, or null.
+    void learn(const schedule&, const trial_report&, const stall_odds&,
+               const place_visits* first_new);
+
+    /// Whether some place has been reached by only a small part of the trials.
+    [[nodiscard]] bool has_turn() const;
+    /// Valid until the next learn(). Requires: has_turn().
+    [[nodiscard]] const order& take_turn();
+
+   private:
+    std::list<order> orders_;
+    std::uint64_t trials_ = 0;
+};
+
+}  // namespace partita::detail
