@@ -3,11 +3,13 @@
 
 #include <set>
 
+#include <engine/editing/place_table.hpp>
 #include <partita/faults/generators.hpp>
 #include <partita/faults/thread_site.hpp>
 #include <partita/schedules/codec.hpp>
+#include <partita/trials/delays.hpp>
+#include <partita/trials/shrinking.hpp>
 #include <partita/trials/stalls.hpp>
-#include <programs/stalls/interleaving.hpp>
 
 namespace stall_places_test {
 
@@ -80,22 +82,6 @@ TEST(place_table, a_stall_lasts_from_its_scale_to_eight_times_that) {
     EXPECT_EQ(*lengths.rbegin(), 15ms);
 }
 
-TEST(interleaving, has_only_surveyed_visits_and_sometimes_those_of_two_threads) {
-    const place_table table = surveyed_table();
-    std::size_t threads_most = 0;
-    for (int draw = 0; draw < draws; ++draw) {
-        std::set<std::uint32_t> threads;
-        const auto visits = [&] { return draw_interleaving(table, trial_purpose::test); };
-        for (const site_label& each : gen::sample(draw, visits)) {
-            EXPECT_TRUE(was_surveyed(each)) << each.text();
-            threads.insert(parse_thread_site(each.text()).value().thread);
-        }
-        threads_most = std::max(threads_most, threads.size());
-    }
-    EXPECT_EQ(threads_most, 2U);
-    EXPECT_TRUE(gen::sample(1, [] { return draw_interleaving({}, trial_purpose::test); }).empty());
-}
-
 violation sold_twice() { return {"exits", "program failed", ""}; }
 
 /// A program that fails if a thread stalls at that place.
@@ -141,6 +127,30 @@ TEST(nearby_stalls, the_work_of_trials_limits_their_number) {
     };
     EXPECT_EQ(trials_at(1), 512U);
     EXPECT_EQ(trials_at(1'000'000'000), 24U);
+}
+
+TEST(fewer_stalls, those_of_one_thread_are_joined_if_only_their_sum_matters) {
+    function_runner trials([](const schedule& input) {
+        trial_report report;
+        report.met.assign(input.deviations.size(), true);
+        for (const deviation& each : input.deviations) report.sites.push_back(each.site.text());
+        if (delay_of(input) == 21us) {
+            report.verdict = verdict::violated;
+            report.violation = sold_twice();
+        }
+        return report;
+    });
+    const schedule failing = parse_schedule(
+                                 "app program\n"
+                                 "stall n1 at sell+0x10 #1 for 6us\n"
+                                 "stall n1 at sell+0x10 #2 for 7us\n"
+                                 "stall n1 at sell+0x10 #3 for 8us",
+                                 "")
+                                 .value();
+    const shrink_outcome joined =
+        with_fewer_stalls({failing, trials.run_one({&failing}), 2}, trials, {}, {});
+    EXPECT_EQ(stall_count(joined.smallest), 1);
+    EXPECT_EQ(delay_of(joined.smallest), 21us);
 }
 
 }  // namespace stall_places_test

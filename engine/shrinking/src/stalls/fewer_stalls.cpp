@@ -1,6 +1,12 @@
 #include <partita/trials/shrinking.hpp>
 
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <vector>
+
 #include <partita/text/duration.hpp>
+#include <partita/trials/delays.hpp>
 #include <partita/trials/reducer.hpp>
 #include <partita/trials/stalls.hpp>
 
@@ -29,11 +35,60 @@ void lengthen_stall(std::size_t index, shrink_outcome& current, runner& trials) 
     }
 }
 
+/// Those that the trial has met, in that order.
+std::vector<deviation> stalls_in_order(const shrink_outcome& current) {
+    const std::vector<deviation> all = detail::stalls_of(current.smallest);
+    std::vector<deviation> stalls;
+    for (const std::string_view label : current.report.sites) {
+        const auto match = std::ranges::find(
+            all, label, [](const deviation& it) -> std::string_view { return it.site.text(); });
+        if (match != all.end()) stalls.push_back(*match);
+    }
+    return stalls;
+}
+
+/// Without a stall, its thread does all later steps too early. So this gives its time to the stall
+/// before or after it in that thread, which is one of its neighbours in the trial.
+bool join_stall(const std::vector<deviation>& stalls, std::size_t index, shrink_outcome& current,
+                runner& trials) {
+    constexpr std::array<std::ptrdiff_t, 9> distances{0, 2, -2, 1, -1, 3, -3, 4, -4};
+    schedule rest = current.smallest;
+    std::erase(rest.deviations, stalls[index]);
+    return std::ranges::any_of(distances, [&](std::ptrdiff_t distance) {
+        const std::size_t other = index + static_cast<std::size_t>(distance);  // may wrap around
+        if (other >= stalls.size()) return false;
+        const duration sum =
+            detail::stall_length(stalls[index]) + detail::stall_length(stalls[other]);
+        return reducer(current, trials)
+            .try_candidate(detail::with_stall_length(rest, stalls[other].site, sum));
+    });
+}
+
+/// The last stalls come first, because no others depend on them.
+void join_stalls(shrink_outcome& current, runner& trials) {
+    constexpr std::uint64_t trials_max = 400;
+    constexpr std::uint64_t work_max = 16'000'000;
+    // Their sums must not overflow.
+    if (delay_of(current.smallest) == duration::max()) return;
+    const std::uint64_t end =
+        current.trials + std::min(trials_max, work_max / (current.report.work + 1));
+    for (std::size_t count = SIZE_MAX; stall_count(current.smallest) < count;) {
+        count = stall_count(current.smallest);
+        std::vector<deviation> stalls = stalls_in_order(current);
+        for (std::size_t left = stalls.size(); left > 0 && stalls.size() > 1; --left) {
+            if (current.trials >= end) return;
+            if (left <= stalls.size() && join_stall(stalls, left - 1, current, trials))
+                stalls = stalls_in_order(current);
+        }
+    }
+}
+
 void reduce_stalls(shrink_outcome& current, runner& trials, const shrink_options& options,
                    const parameter_names& fixed) {
     // Many failures need two stalls, so a search for fewer than that would often be in vain.
     constexpr std::size_t few = 2;
     constexpr std::size_t trials_max = 128;
+    join_stalls(current, trials);
     for (const std::size_t places : {1U, 1U, 2U}) {
         if (stall_count(current.smallest) <= few) break;
         const nearby_stalls other =
