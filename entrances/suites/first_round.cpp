@@ -86,7 +86,9 @@ void first_round::start_run(std::size_t test, const run_limits& limits, pass cur
         running_.erase(test);
         if (!records_[test].needs_search || current != pass::quick) return;
         note_time(test);
-        if (records_[test].traits.wakeups != 0) concurrent_.push_back(test);
+        run_time_ += records_[test].first_time;
+        if (records_[test].traits.wakeups != 0)
+            concurrent_.emplace(records_[test].first_time, test);
     });
 }
 
@@ -129,19 +131,27 @@ void first_round::start_stored() {
     }
 }
 
+/// Which tests are the quickest is known only when all have run, but a large suite cannot wait.
+bool first_round::are_openings_due(duration time_at_start) const {
+    constexpr int parts = 5;
+    constexpr duration unbudgeted_time = std::chrono::minutes(1);
+    return settings_.budget
+               ? time_at_start - tasks_.time_left() >= *settings_.budget / parts
+               : run_time_ / static_cast<std::int64_t>(settings_.jobs) >= unbudgeted_time;
+}
+
 void first_round::start_tests(const test_list& part, pass current) {
     using namespace std::chrono_literals;
     constexpr int quick_medians = 8;
     constexpr int usual_parts = 10;
     constexpr int parts_before_median = 3;
     const duration usual_share = std::max<duration>(tasks_.time_left() / usual_parts, 10s);
-    const duration slow_end = tasks_.time_left() / 2;
+    const duration time_at_start = tasks_.time_left();
+    const duration slow_end = time_at_start / 2;
     for (const std::size_t each : part) {
         if (!needs_run(each, false) || settings_.stored.contains(each)) continue;
-        while (tasks_.await_job() && !concurrent_.empty()) {
-            start_opening(concurrent_.front(), usual_reserve());
-            concurrent_.pop_front();
-        }
+        while (tasks_.await_job() && !concurrent_.empty() && are_openings_due(time_at_start))
+            start_opening(concurrent_.extract(concurrent_.begin()).value().second, usual_reserve());
         const duration left = tasks_.time_left();
         run_limits limits{settings_.run_time_max,
                           current == pass::slow ? left - slow_end : std::min(usual_share, left)};
@@ -178,12 +188,12 @@ void first_round::start_opening(std::size_t test, duration reserve) {
 
 /// The threads of a test can also race without waking each other.
 void first_round::start_openings(const test_list& part, duration reserve) {
-    for (const bool has_wakeups : {true, false}) {
-        for (const std::size_t each : part) {
-            if ((records_[each].traits.wakeups != 0) == has_wakeups && needs_opening(each) &&
-                tasks_.await_job())
-                start_opening(each, reserve);
-        }
+    test_list order = part;
+    std::ranges::stable_sort(order, {}, [&](std::size_t it) {
+        return std::pair(records_[it].traits.wakeups == 0, records_[it].first_time);
+    });
+    for (const std::size_t each : order) {
+        if (needs_opening(each) && tasks_.await_job()) start_opening(each, reserve);
     }
 }
 

@@ -6,6 +6,7 @@
 #include <functional>
 #include <optional>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include <entrances/suites/budget_shares.hpp>
@@ -35,7 +36,7 @@ class round_tasks {
 };
 
 /// All that precedes budget_shares. Each group and each test runs once, and each quick test gets
-/// its *opening*, a search of opening_trials. What is slow is put off until these are done.
+/// its *opening*, a search of opening_trials, the quickest first. What is slow is put off until these are done.
 class first_round {
    public:
     struct settings {
@@ -73,6 +74,8 @@ class first_round {
     void note_time(std::size_t test);
     void start_groups(const test_list&, pass);
     void start_stored();
+    /// `time_at_start` is what was left of the budget when the runs began.
+    [[nodiscard]] bool are_openings_due(duration time_at_start) const;
     void start_tests(const test_list&, pass);
     /// It does not take the last `reserve` of the budget.
     void start_opening(std::size_t test, duration reserve);
@@ -84,12 +87,14 @@ class first_round {
     const std::vector<listed_test>& tests_;
     const std::vector<test_record>& records_;
     settings settings_;
-    std::set<std::size_t> running_;       // their first runs
-    std::set<std::size_t> opening_;       // that have not ended
-    std::set<std::size_t> out_of_time_;   // have had all the time that they can get
-    std::deque<std::size_t> concurrent_;  // have run, and wait for their opening
-    std::deque<duration> recent_times_;   // of the tests that have ended in the quick pass
-    duration opening_time_{0};            // of all jobs
+    std::set<std::size_t> running_;      // their first runs
+    std::set<std::size_t> opening_;      // that have not ended
+    std::set<std::size_t> out_of_time_;  // have had all the time that they can get
+    // These have run, and wait for their opening. By the time of that run.
+    std::set<std::pair<duration, std::size_t>> concurrent_;
+    std::deque<duration> recent_times_;  // of the tests that have ended in the quick pass
+    duration run_time_{0};               // of the same tests
+    duration opening_time_{0};           // of all jobs
 };
 
 }  // namespace partita::engine

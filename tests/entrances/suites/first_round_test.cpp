@@ -87,8 +87,20 @@ timed_suite mixed_suite(duration budget) {
 }
 
 TEST(first_round, quick_tests_are_searched_before_anything_slow_has_ended) {
-    EXPECT_THAT(mixed_suite(5min).run(), ElementsAre("(*)", "a", "b", "b+", "c", "c+", "(stress)",
-                                                     "d", "d+", "a+", "*", "(stress)", "stress"));
+    EXPECT_THAT(mixed_suite(5min).run(), ElementsAre("(*)", "a", "b", "c", "(stress)", "d", "b+",
+                                                     "c+", "d+", "a+", "*", "(stress)", "stress"));
+}
+
+TEST(first_round, the_quickest_tests_are_searched_first) {
+    timed_suite suite(1min);
+    suite.add("a", 200ms).add("b", 10ms).add("c", 100ms);
+    EXPECT_THAT(suite.run(), ElementsAre("a", "b", "c", "b+", "c+", "a+"));
+}
+
+TEST(first_round, a_large_suite_is_searched_before_all_its_tests_have_run) {
+    timed_suite suite(20s);
+    for (int index = 0; index < 400; ++index) suite.add(std::to_string(index), 100ms);
+    EXPECT_EQ(suite.run().at(40), "0+");
 }
 
 TEST(first_round, a_bound_of_trials_alone_puts_nothing_off) {
@@ -102,9 +114,9 @@ TEST(first_round, a_small_budget_does_not_stop_the_command_early) {
 TEST(first_round, each_test_runs_and_repeated_commands_search_each_in_turn) {
     timed_suite suite(6500ms);
     for (const char* const each : {"a", "b", "c", "d", "e"}) suite.add(each, 100ms);
-    EXPECT_THAT(suite.run(), ElementsAre("a", "a+", "b", "b+", "c", "d", "e"));
-    EXPECT_THAT(suite.run(), ElementsAre("c", "c+", "d", "d+", "e", "e+"));
-    EXPECT_THAT(suite.run(), ElementsAre("a", "a+", "b", "b+", "c", "d", "e"));
+    EXPECT_THAT(suite.run(), ElementsAre("a", "b", "c", "d", "e", "a+", "b+"));
+    EXPECT_THAT(suite.run(), ElementsAre("c", "d", "e", "c+", "d+", "e+"));
+    EXPECT_THAT(suite.run(), ElementsAre("a", "b", "a+", "b+", "c", "d", "e"));
 }
 
 TEST(first_round, a_slow_test_at_the_start_leaves_time_for_the_others) {
