@@ -145,6 +145,14 @@ std::vector<std::string> shortfalls_of(const application& application,
     return gaps;
 }
 
+/// A program whose threads have shared no code needs no check of races.
+std::vector<std::string> missing_checks_in(const subject& target, const explore_outcome& result) {
+    if (!target.app.missing_checks || !result.stalls ||
+        result.stalls->at(static_cast<std::size_t>(place_kind::access)).reached == 0)
+        return {};
+    return target.app.missing_checks(settings_of(target.app, target.base.application).value());
+}
+
 /// Lists what the bounds allow but the search did not try.
 std::vector<std::string> gaps_of(const application& application, const fault_plan& plan,
                                  const explore_outcome& result) {
@@ -255,6 +263,8 @@ coverage_report coverage_of(const subject& target, const fault_plan& plan,
     std::ranges::move(shortfalls_of(app, result), std::back_inserter(report.shortfalls));
     if (plan.allows(fault_kind::disk) && plan.has_only_slow_disks)
         report.shortfalls.emplace_back("full and failing disks (--kinds usual,disk)");
+    for (const std::string& each : missing_checks_in(target, result))
+        report.shortfalls.push_back(report.not_tried.emplace_back(each));
     if (misses_workload(result))
         report.shortfalls.push_back(
             report.not_tried.emplace_back("faults while a client was running"));

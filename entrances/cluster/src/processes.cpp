@@ -9,6 +9,7 @@
 #include <iterator>
 #include <set>
 
+#include <entrances/suites/runners/missing_checks.hpp>
 #include <partita/applications/program_nodes.hpp>
 #include <partita/compose/compose.hpp>
 #include <partita/partita.hpp>
@@ -55,6 +56,18 @@ namespace {
 using shared_file = std::shared_ptr<const cluster_file>;
 
 // ---- nodes and commands ------------------------------------------------------------------------
+
+/// Only for a program of the project, because the user builds no other.
+std::vector<std::string> missing_checks_of_command(const settings& parameters) {
+    const std::filesystem::path program =
+        command_words(parameters.value("command")).value().front();
+    const std::filesystem::path directory =
+        parameters.is(directory_parameter, "none") ? "." : parameters.value(directory_parameter);
+    std::error_code ignored;  // the path is then empty
+    const std::filesystem::path file = std::filesystem::relative(directory / program, ignored);
+    if (!program.has_parent_path() || file.empty() || *file.begin() == "..") return {};
+    return engine::missing_checks_of("./" + file.string());
+}
 
 /// The parameters that only a single program has.
 void apply_test_settings(const settings& parameters, program& target) {
@@ -516,6 +529,7 @@ application single_program() {
     app.commands.clear();
     app.file_parameter.clear();
     app.translate = nullptr;
+    app.missing_checks = detail::missing_checks_of_command;
     std::erase_if(app.parameters, [](const parameter& it) {
         return it.name == "cluster" || it.name == detail::disk_exits_parameter ||
                std::ranges::count(detail::setup_parameters(), it.name, &parameter::name) != 0;

@@ -1,9 +1,11 @@
 """check_threads.py PARTITA [TEST...]: stalls, loops without calls, deadlocks, faulty clients."""
 import itertools
+import json
 import re
 import shutil
 import subprocess
 import unittest
+from pathlib import Path
 
 from case import IMPORTS, ROOT
 from cluster_case import ClusterCase, write
@@ -52,6 +54,31 @@ SPIN = """void* spin(void* unused) {
 }
 void* release(void* unused) { %s; return unused; }
 int main(void) { together(spin, release); }
+"""
+# The inner branches run only if `write_twice` is stopped twice, and fail after a third switch.
+HIDDEN_BRANCH = """volatile int owner, takers;
+void* write_twice(void* it) { value = 1; value = 2; if (!owner) { owner = 1; ++takers; } return 0; }
+void* follow(void* it) { if (value == 1 && value == 2 && !owner) { owner = 2; ++takers; } return 0; }
+int main(void) { together(write_twice, follow); return takers == 2; }
+"""
+# Fails in most orders of its steps, and prints that order.
+MIXED_STEPS = """char order[16];
+void* step(void* it) {
+    for (int round = 0; round < 4; ++round) {
+        pthread_mutex_lock(&one); order[value++] = it ? 'b' : 'a'; pthread_mutex_unlock(&one);
+    }
+    return 0;
+}
+int main(void) { together(step, step); puts(order); return order[0] != order[3]; }
+"""
+MIXED_SENDS = """package main
+func send(wire chan byte, it byte) { wire <- it; wire <- it; wire <- it }
+func main() {
+    wire := make(chan byte, 6)
+    go send(wire, 'a')
+    go send(wire, 'b')
+    if order := string([]byte{<-wire, <-wire, <-wire, <-wire, <-wire, <-wire}); %s { panic(order) }
+}
 """
 
 
@@ -104,7 +131,7 @@ class Sites(ThreadCase):
                        "--with=stall program thread 0 at futex #1 for 1s",
                        "--set=processor-count=65",
                        "--with=stall program at futex #1 for 0s", "--set=loop-sites=spin",
-                       "--set=sync-time=soon"):
+                       "--set=sync-time=soon", "--set=drawn-stalls=often"):
             with self.subTest(option=option):
                 self.assertRegex(self.partita("run", option, "--", "./test", code=2), r"^.*\n\Z")
         self.assertIn("no program", self.text("explore", "--", "./missing", code=2))
@@ -116,6 +143,48 @@ class Sites(ThreadCase):
         self.assertIn("prints 1 1 1 0 ", self.text("run", file, "--set=logs=on"))
         self.assertIn("prints 4 4 4 0-3",
                       self.text("run", file, "--set=logs=on", "--set=processor-count=4"))
+
+
+class DrawnStalls(ThreadCase):
+    def test_a_race_in_code_that_no_survey_reaches_is_found_and_named(self):
+        self.build(HIDDEN_BRANCH)
+        schedule = self.search("./test", code=1)["schedule"]
+        self.assertNotIn("drawn-stalls", schedule["application"]["parameters"])
+        self.assertLessEqual(len(schedule["deviations"]), 4)
+        self.assertIn("follow+", str(schedule["deviations"]))
+
+    def test_an_order_of_sends_is_found(self):
+        write("sends.go", MIXED_SENDS % 'order == "ababab"')
+        subprocess.run(["go", "build", "-o", "test", "sends.go"], check=True)
+        self.expect_race("./test", trials=1000)
+
+    def test_each_failing_trial_repeats_with_its_stalls_named(self):
+        self.build(MIXED_STEPS)
+        write("sends.go", MIXED_SENDS % "order[0] != order[2]")
+        subprocess.run(["go", "build", "-o", "sends", "sends.go"], check=True)
+        for program in ("./test", "./sends"):
+            with self.subTest(program=program):
+                text = self.text("explore", "--seed=1", "--trials=150", "--keep-going", "--no-save",
+                                 "--no-shrink", "--set=no-excuse=survey", "--json", "--", program,
+                                 code=1)
+                report = json.loads(text[text.index("{"):text.rindex("}") + 1])
+                self.assertEqual(report["inconclusive"], 0)
+                self.assertGreater(report["failing"], 20)
+
+    def test_the_bounds_of_the_plan_hold(self):
+        self.build(MIXED_STEPS.replace("order[0] != order[3]", "0"))
+        self.search("./test", code=0, trials=60, options=["--kinds=stall=2:5ms", "--trial-log=log"])
+        trials = [json.loads(it)["schedule"] for it in Path("log").read_text().splitlines()]
+        lengths = {tuple(it["arguments"][-1] for it in each["deviations"]) for each in trials}
+        self.assertEqual(lengths, {(), ("5ms",), ("5ms", "5ms")})
+
+    def test_a_green_result_names_the_race_detector_unless_it_has_one(self):
+        search = "explore", "--seed=1", "--trials=5", "--", "./test"
+        source = "void* rest(void* it) { return it; } int main(void) { together(rest, rest); }"
+        self.build(source)
+        self.assertIn("(-fsanitize=thread)", self.text(*search))
+        self.build(source, "-fsanitize=thread")
+        self.assertNotIn("data races", self.text(*search))
 
 
 @unittest.skipUnless(shutil.which("go"), "needs go")

@@ -27,7 +27,7 @@ struct search_record {
 
 /// Searches a program that holds, except in the surveys whose position, from 0, is in `failing`.
 search_record search_with(const std::set<std::size_t>& failing) {
-    constexpr std::uint64_t trials = 100;  // enough for three surveys
+    constexpr std::uint64_t trials = 100;
     application app = with_programs(define_application("program"));
     app.runs_programs = true;
     search_record record;
@@ -56,14 +56,14 @@ search_record search_with(const std::set<std::size_t>& failing) {
 
 TEST(failed_survey, a_program_that_survives_is_surveyed_with_breakpoints) {
     const search_record record = search_with({});
-    EXPECT_THAT(record.surveys, ElementsAre(wanted::survey, wanted::survey, wanted::survey));
+    EXPECT_THAT(record.surveys, ElementsAre(wanted::survey, wanted::survey));
     EXPECT_THAT(record.outcome.shortfalls, IsEmpty());
 }
 
 TEST(failed_survey, after_the_first_no_survey_has_breakpoints) {
     const search_record record = search_with({0});
-    EXPECT_THAT(record.surveys, ElementsAre(wanted::survey, wanted::call_survey,
-                                            wanted::call_survey, wanted::call_survey));
+    EXPECT_THAT(record.surveys,
+                ElementsAre(wanted::survey, wanted::call_survey, wanted::call_survey));
     EXPECT_THAT(record.outcome.shortfalls,
                 ElementsAre("stalls between instructions, because a program fails with "
                             "breakpoints in its code: it aborts"));
@@ -74,8 +74,7 @@ TEST(failed_survey, after_the_first_no_survey_has_breakpoints) {
 
 TEST(failed_survey, a_later_one_loses_only_its_own_instructions) {
     const search_record record = search_with({1});
-    EXPECT_THAT(record.surveys,
-                ElementsAre(wanted::survey, wanted::survey, wanted::call_survey, wanted::survey));
+    EXPECT_THAT(record.surveys, ElementsAre(wanted::survey, wanted::survey, wanted::call_survey));
     EXPECT_THAT(record.outcome.shortfalls, ElementsAre(HasSubstr("a later survey")));
 }
 

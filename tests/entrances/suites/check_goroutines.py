@@ -145,6 +145,13 @@ class Leaks(GoCase):
         self.assert_statuses(self.search("--", "go", "test", code=0, trials=100),
                              {"TestStatistics": "stable"})
 
+    def test_a_check_that_is_skipped_is_an_excuse(self):
+        self.module({"Large": "pointers = make([]*int, 10<<20); go func() { <-make(chan int) }();"
+                              "time.Sleep(time.Millisecond)"}, "var pointers []*int")
+        self.assertIn("because of more than 64 MiB of memory",
+                      self.text("test", "--trials=3", "--", "go", "test"))
+        self.text("test", "--once", "--set=no-excuse=goroutine-check", "--", "go", "test", code=4)
+
     def test_a_program_that_cannot_be_read_says_so(self):
         self.module({"Nothing": ""})
         subprocess.run(["go", "test", "-c", "-o", "built"], check=True)

@@ -400,6 +400,8 @@ struct application {
     std::function<std::optional<std::pair<time_point, time_point>>(const trace&)> workload_time;
     /// By parameter, the values other than its default that a random search tries.
     std::map<std::string, std::vector<std::string>> varied_values;
+    /// The bugs of its threads that no trial would show, each with its reason or its remedy.
+    std::function<std::vector<std::string>(const settings&)> missing_checks;
     /// Like `draw_workload`, with about this many times the operations, and with more clients. May
     /// be null although that is not.
     std::function<void(schedule&, std::uint32_t growth, random_source&)> grow_workload;
