@@ -13,6 +13,7 @@
 #include <partita/trials/reducer.hpp>
 #include <partita/trials/stalls.hpp>
 #include <partita/trials/supervision.hpp>
+#include <partita/trials/test_parameters.hpp>
 
 namespace partita::engine {
 namespace {
@@ -172,10 +173,8 @@ void measure_delay(reduction& state) {
 constexpr std::array reduction_passes{sync_first_files, shrink_or_confirm, keep_race,
                                       try_kills,        separate_bugs,     measure_delay};
 
-}  // namespace
-
-reduced_failure reduce_failure(const application& app, shrink_outcome failure, runner& trials,
-                               const delay_screen& delays, const reduction_options& options) {
+reduced_failure run_passes(const application& app, shrink_outcome failure, runner& trials,
+                           const delay_screen& delays, const reduction_options& options) {
     reduction state{.app = app,
                     .trials = trials,
                     .delays = delays,
@@ -187,6 +186,44 @@ reduced_failure reduce_failure(const application& app, shrink_outcome failure, r
         // It stays as the last pass has left it.
     }
     return std::move(state.result);
+}
+
+bool is_sanitizer_finding(const trial_report& report) {
+    return report.violation && report.violation->failure &&
+           report.violation->failure->defect == program_defect::sanitizer;
+}
+
+/// A sanitizer takes a hundred times as long for the names in its report as for a small test, and
+/// most trials of a shrink fail. Without names, two findings of one sort look alike. So this
+/// returns nothing unless its result has the original failure once the names are back.
+std::optional<reduced_failure> reduced_without_symbols(const application& app,
+                                                       shrink_outcome failure, runner& trials,
+                                                       const delay_screen& delays,
+                                                       const reduction_options& options) try {
+    const std::string name(report_symbols_parameter);
+    if (!is_sanitizer_finding(failure.report) ||
+        std::ranges::count(app.parameters, name, &parameter::name) == 0 ||
+        !failure.smallest.application.parameters.try_emplace(name, "off").second)
+        return std::nullopt;
+    const trial_report original =
+        std::exchange(failure.report, trials.run_one({&failure.smallest, {}, wanted::sites}));
+    if (!is_sanitizer_finding(failure.report)) return std::nullopt;
+    reduced_failure result = run_passes(app, std::move(failure), trials, delays, options);
+    result.shrunk.smallest.application.parameters.erase(name);
+    result.shrunk.report = trials.run_one({&result.shrunk.smallest, {}, wanted::sites});
+    if (!fails_alike(result.shrunk.report, original)) return std::nullopt;
+    return result;
+} catch (const interrupted&) {
+    return std::nullopt;
+}
+
+}  // namespace
+
+reduced_failure reduce_failure(const application& app, shrink_outcome failure, runner& trials,
+                               const delay_screen& delays, const reduction_options& options) {
+    if (auto result = reduced_without_symbols(app, failure, trials, delays, options))
+        return std::move(*result);
+    return run_passes(app, std::move(failure), trials, delays, options);
 }
 
 }  // namespace partita::engine

@@ -65,7 +65,9 @@ std::vector<std::string> missing_checks_of_command(const settings& parameters) {
         parameters.is(directory_parameter, "none") ? "." : parameters.value(directory_parameter);
     std::error_code ignored;  // the path is then empty
     const std::filesystem::path file = std::filesystem::relative(directory / program, ignored);
-    if (!program.has_parent_path() || file.empty() || *file.begin() == "..") return {};
+    if (!program.has_parent_path() || file.empty() ||
+        (program.is_absolute() && *file.begin() == ".."))
+        return {};
     return engine::missing_checks_of("./" + file.string());
 }
 
@@ -78,6 +80,7 @@ void apply_test_settings(const settings& parameters, program& target) {
     for (const std::string_view each : {test_parameter, selection_parameter}) {
         if (!parameters.is(each, "none")) target.selection = parameters.value(each);
     }
+    target.has_report_symbols = parameters.is(report_symbols_parameter, "on");
     target.has_work_time = parameters.is(work_time_parameter, "on");
     if (!parameters.is(today_parameter, "none") &&
         parameters.is(date_parameter, start_date_text(usual_start_date)))
@@ -545,6 +548,10 @@ application single_program() {
          {std::string(selection_parameter), "none", "another text for that file"},
          {std::string(together_parameter), "none", "which other tests matter; only a label"},
          {std::string(today_parameter), "none", "replaces the default of start-date"},
+         {std::string(report_symbols_parameter),
+          "on",
+          "off: a sanitizer prints only addresses, which is faster",
+          {"on", "off"}},
          {std::string(work_time_parameter),
           "off",
           "a long stretch of work takes time",

@@ -82,6 +82,12 @@ class Findings:
         replay = text.partition("replay: partita ")[2].split()[:2]
         self.assertIn(finding, self.text(*replay, code=1))
 
+    def test_a_report_has_no_names_on_request(self):
+        self.build("address", FAILING_CHILD)
+        text = self.text("run", "--set=report-symbols=off", "--", "./a", code=1)
+        self.assertIn("heap-use-after-free", text)
+        self.assertNotIn("a.c", text)
+
     def test_a_race_fails_a_program_that_never_exits(self):
         self.build("thread", RACING_SERVER)
         text = self.text("run", self.cluster("node: ./a"), "--with=sleep 1", code=1)

@@ -192,6 +192,7 @@ void configure_machine(const protocol::configure& settings, std::string_view hom
     machine().is_debugged = settings.is_debugged != 0;
     machine().has_async_io = settings.has_async_io != 0;
     machine().has_selection = settings.has_selection != 0;
+    machine().has_report_symbols = settings.has_report_symbols != 0;
     machine().has_work_time = settings.has_work_time != 0;
     machine().user = settings.user;
     machine().group = settings.group;

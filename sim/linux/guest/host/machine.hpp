@@ -68,6 +68,7 @@ struct machine_settings {
     bool has_async_io = false;
     bool has_selection = false;
     std::string selection;  ///< empty until a program has asked for it
+    bool has_report_symbols = true;
     bool has_work_time = false;
     /// A program has read random bytes, the date, or a directory whose order follows the seed.
     bool uses_chance = false;

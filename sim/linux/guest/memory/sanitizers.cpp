@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "../base/abi.hpp"
+#include "../host/machine.hpp"
 #include "../tasks/gaps.hpp"
 #include "../tasks/signals.hpp"
 #include "address_space.hpp"
@@ -135,6 +136,11 @@ void add_sanitizer_options(const sanitizer& runtime, std::vector<std::string>& e
         std::string& entry = variable_entry(environment, runtime.variable);
         if (entry.find(runtime.default_option) == entry.npos)
             entry.insert(runtime.variable.size() + 1, std::string(runtime.default_option) + ":");
+    }
+    if (!machine().has_report_symbols) {
+        constexpr std::string_view without_symbols = ":symbolize=0";
+        std::string& entry = variable_entry(environment, runtime.variable);
+        if (entry.find(without_symbols) == entry.npos) entry += without_symbols;
     }
     if (!runtime.checks_leaks) return;
     // The check stops all threads with ptrace, and fails the program if that is refused.

@@ -252,6 +252,7 @@ std::string configuration_records(const program& target, const machine_files& fi
                             .memory_bytes_max = static_cast<std::int64_t>(target.memory_bytes_max),
                             .is_debugged = mode.is_debugged,
                             .has_async_io = target.has_async_io,
+                            .has_report_symbols = target.has_report_symbols,
                             .has_selection = !target.selection.empty(),
                             .has_work_time = target.has_work_time},
         files.project().native());

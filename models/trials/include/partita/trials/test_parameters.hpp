@@ -16,6 +16,8 @@ inline constexpr std::string_view selection_parameter = "selection";
 /// How the other tests of the trial are related to its own; only a label.
 inline constexpr std::string_view together_parameter = "together";
 inline constexpr std::string_view work_time_parameter = "work-time";
+/// With `off`, a sanitizer prints addresses in place of functions and lines.
+inline constexpr std::string_view report_symbols_parameter = "report-symbols";
 /// Every application of programs has this one, but only the search of a test varies it.
 inline constexpr std::string_view date_parameter = "start-date";
 /// The date on which the test was searched. It starts then, unless date_parameter is set.

@@ -90,6 +90,7 @@ struct program {
     bool has_work_time = false;  ///< a long time of work advances its clock; see docs/machines.md
     bool is_on_host = false;     ///< see container_port
     bool logs_calls = false;     ///< that it serves, in trial_resources::calls
+    bool has_report_symbols = true;  ///< otherwise its sanitizer prints only addresses
 };
 
 /// The real file or directory that a path of the program's machine shows at first. It need not
