@@ -36,7 +36,8 @@ class round_tasks {
 };
 
 /// All that precedes budget_shares. Each group and each test runs once, and each quick test gets
-/// its *opening*, a search of opening_trials, the quickest first. What is slow is put off until these are done.
+/// its *opening*, a search of opening_trials, the quickest first. What is slow is put off until
+/// these are done.
 class first_round {
    public:
     struct settings {

@@ -86,10 +86,20 @@ std::pair<schedule, trial_report> as_it_acted(const schedule& input, trial_repor
 /// The same trial, with a schedule that names the stalls which it has drawn.
 std::pair<detail::drawn_trial, trial_report> with_named_stalls(detail::drawn_trial trial,
                                                                trial_report report) {
+    trial.with_odds = trial.schedule;
     trial.schedule = with_named_events(std::move(trial.schedule), report);
-    trial.has_drawn_stalls = true;
     report.met.resize(trial.schedule.deviations.size(), true);
     return {std::move(trial), std::move(report)};
+}
+
+trial_report as_unrepeated(trial_report failed) {
+    failed.verdict = verdict::inconclusive;
+    failed.violation = bound_violation(
+        "failure did not repeat",
+        "this trial fails while it chooses its stalls, but not with only their breakpoints. The "
+        "program may notice breakpoints; otherwise this is a defect of Partita" +
+            explanation_suffix(failed));
+    return failed;
 }
 
 class random_search {
@@ -117,7 +127,9 @@ class random_search {
             // The undisturbed schedule runs first: it discovers the sites, and may itself fail.
             run_batch(1, source_.first());
             while (continues()) {
-                if (failed_survey_) {
+                if (unchecked_ && unchecked_->first.with_odds) {
+                    check_drawn_stalls();
+                } else if (unchecked_) {
                     check_failed_survey();
                 } else if (uses_window()) {
                     run_next_in_window();
@@ -130,7 +142,7 @@ class random_search {
                         source_.builds_on_trials() ? 4 * outcome_.trials : batch_trials;
                     run_batch(std::min({trials_left(), batch_trials, most}));
                 }
-                if (!outcome_.found && !failed_survey_ && options_.is_checkpoint_due &&
+                if (!outcome_.found && !unchecked_ && options_.is_checkpoint_due &&
                     options_.is_checkpoint_due())
                     options_.on_checkpoint(completed(outcome_));
             }
@@ -138,7 +150,7 @@ class random_search {
             outcome_.interrupted = true;
         }
         window_.suspend();
-        if (failed_survey_ && !outcome_.found) name_unchecked_survey();
+        if (unchecked_ && !outcome_.found) name_unchecked_trial();
         return completed(std::move(outcome_));
     }
 
@@ -204,17 +216,14 @@ class random_search {
     /// A survey puts breakpoints into programs, and a program may notice them. So a survey that
     /// does not hold has a verdict only if its schedule has the same one in an ordinary trial.
     /// Otherwise the ordinary trial counts in its place, and no stall is drawn from what the survey
-    /// has seen. A trial that has drawn its stalls is such a survey too.
+    /// has seen.
     void check_failed_survey() {
-        const auto [survey, surveyed] = *std::exchange(failed_survey_, std::nullopt);
+        const auto [survey, surveyed] = *std::exchange(unchecked_, std::nullopt);
         std::optional<trial_report> report = run_alone(survey.schedule, wanted::tally);
         if (report && ends_alike(*report, surveyed)) {
             report->tally.places = surveyed.tally.places;
-            report->drawn_stalls = surveyed.drawn_stalls;
         } else if (report && !grant(excuse::survey, survey.schedule, surveyed)) {
             outcome_.add_inconclusive(survey.schedule, surveyed);
-        } else if (report && survey.has_drawn_stalls) {
-            name_noticed_breakpoints("stalls between the instructions of some trials", surveyed);
         } else if (report && !replace_survey(survey, surveyed, *report)) {
             report.reset();
         }
@@ -241,24 +250,40 @@ class random_search {
         ordinary.tally.places = std::move(calls->tally.places);
         // A later survey has other faults or processors, so it says little about the next.
         if (is_first) survey_contents_ = wanted::call_survey;
-        name_noticed_breakpoints(is_first ? "stalls between instructions"
-                                          : "stalls between the instructions of a later survey",
-                                 failed);
+        if (!std::exchange(has_replaced_survey_, true)) {
+            const std::string places = is_first
+                                           ? "stalls between instructions"
+                                           : "stalls between the instructions of a later survey";
+            outcome_.add_shortfall(places +
+                                   ", because a program fails with breakpoints in its code" +
+                                   explanation_suffix(failed));
+        }
         return true;
     }
 
-    /// Names only the first.
-    void name_noticed_breakpoints(const std::string& places, const trial_report& failed) {
-        if (std::exchange(has_replaced_survey_, true)) return;
-        outcome_.add_shortfall(places + ", because a program fails with breakpoints in its code" +
-                               explanation_suffix(failed));
+    /// A counterexample names its stalls, and has only their breakpoints. So a trial that has drawn
+    /// them and does not hold runs again in that form, whose report counts.
+    void check_drawn_stalls() {
+        std::optional<trial_report> report =
+            run_alone(unchecked_.value().first.schedule, wanted::tally);
+        is_over_ = is_over_ || !report;
+        if (!report) return;
+        const auto [trial, drawn] = *std::exchange(unchecked_, std::nullopt);
+        report->tally.places = drawn.tally.places;
+        report->drawn_stalls = drawn.drawn_stalls;
+        if (drawn.verdict == verdict::violated && report->verdict == verdict::holds)
+            outcome_.add_inconclusive(trial.with_odds.value(), as_unrepeated(drawn));
+        take_report(trial, *report);
+        is_over_ = is_over_ || (options_.is_over && options_.is_over());
     }
 
-    /// The search has ended before check_failed_survey(), so the failure may be a real one.
-    void name_unchecked_survey() {
-        const auto& [survey, report] = *failed_survey_;
+    /// The search has ended before the second run, so the failure may be a real one.
+    void name_unchecked_trial() {
+        const auto& [trial, report] = unchecked_.value();
+        if (trial.with_odds && report.verdict != verdict::violated)
+            return take_report(trial, report);
         count(report);
-        outcome_.add_inconclusive(survey.schedule, report);
+        outcome_.add_inconclusive(trial.schedule, report);
     }
 
     /// Names only the first.
@@ -314,7 +339,7 @@ class random_search {
         try {
             // It runs to its end after a failure, which keeps its workers.
             trials_.run(requests, [&](std::size_t index, const trial_report& report) {
-                if (!outcome_.found && !(failed_survey_ && draws_stalls(drawn[index].schedule))) {
+                if (!outcome_.found && !(unchecked_ && draws_stalls(drawn[index].schedule))) {
                     take_drawn(drawn[index], report);
                 } else if (drawn[index].intent.has_value()) {
                     // Its table waits for the report, if the search goes on.
@@ -326,7 +351,7 @@ class random_search {
             // The remaining trials do not count.
         }
         // A runner that reports no trial has ended the search.
-        is_over_ = is_over_ || (outcome_.trials == old_trials && !failed_survey_);
+        is_over_ = is_over_ || (outcome_.trials == old_trials && !unchecked_);
     }
 
     void take_drawn(const detail::drawn_trial& trial, const trial_report& report) {
@@ -335,9 +360,8 @@ class random_search {
             const auto [named, own_report] = with_named_stalls(trial, report);
             return take_drawn(named, own_report);
         }
-        if ((is_survey(trial.contents) || trial.has_drawn_stalls) &&
-            report.verdict != verdict::holds) {
-            failed_survey_.emplace(trial, report);
+        if ((is_survey(trial.contents) || trial.with_odds) && report.verdict != verdict::holds) {
+            unchecked_.emplace(trial, report);
         } else {
             take_report(trial, report);
         }
@@ -511,7 +535,8 @@ class random_search {
     bool has_replaced_survey_ = false;
     wanted survey_contents_ = wanted::survey;
     std::uint64_t begun_surveys_ = 0;
-    std::optional<std::pair<detail::drawn_trial, trial_report>> failed_survey_;  // not counted yet
+    // A survey or a trial with drawn stalls that has not held, and is not counted yet.
+    std::optional<std::pair<detail::drawn_trial, trial_report>> unchecked_;
     const application_reference& reference_;
     const fault_plan& plan_;
     const explore_options& options_;

@@ -33,7 +33,8 @@ struct drawn_trial {
     bool needs_restart = false;     ///< it gets at least the restarts of an examination
     bool is_altered = false;        ///< its examination has changed a fault or a call
     bool is_given = false;  ///< the given schedule with an examination, which no table has drawn
-    bool has_drawn_stalls = false;  ///< it has run, and its schedule now names them
+    /// If it has drawn stalls as it ran, `schedule` names those, and this is the one that has run.
+    std::optional<partita::schedule> with_odds{};
 };
 
 /// What a trial was worth to the generators.

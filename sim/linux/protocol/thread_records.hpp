@@ -131,7 +131,7 @@ struct describe_code {
 /// If it `asks`, the reply is the length of a stall in nanoseconds, or 0.
 struct point_visit {
     static constexpr record_kind kind = thread_record(7);
-    std::int64_t drawn_stall = 0;   ///< in nanoseconds; it then does not ask
+    std::int64_t drawn_stall = 0;   ///< in nanoseconds; it then asks, and the reply decides
     std::uint32_t code = 0;         ///< from `describe_code`; 0 for a point without an instruction
     std::uint32_t point = 0;        ///< or the offset of the instruction
     std::uint32_t first_bytes = 0;  ///< of an instruction in generated code

@@ -58,7 +58,7 @@ int main(void) { together(spin, release); }
 # The inner branches run only if `write_twice` is stopped twice, and fail after a third switch.
 HIDDEN_BRANCH = """volatile int owner, takers;
 void* write_twice(void* it) { value = 1; value = 2; if (!owner) { owner = 1; ++takers; } return 0; }
-void* follow(void* it) { if (value == 1 && value == 2 && !owner) { owner = 2; ++takers; } return 0; }
+void* follow(void* it) { if (value == 1 && value == 2 && !owner) owner = 2, ++takers; return 0; }
 int main(void) { together(write_twice, follow); return takers == 2; }
 """
 # Fails in most orders of its steps, and prints that order.
@@ -70,6 +70,11 @@ void* step(void* it) {
     return 0;
 }
 int main(void) { together(step, step); puts(order); return order[0] != order[3]; }
+"""
+BUSY_SERVER = """void* tick(void* it) {
+    for (;; usleep(10000)) { pthread_mutex_lock(&one); ++value; pthread_mutex_unlock(&one); }
+}
+int main(void) { together(tick, tick); }
 """
 MIXED_SENDS = """package main
 func send(wire chan byte, it byte) { wire <- it; wire <- it; wire <- it }
@@ -165,8 +170,7 @@ class DrawnStalls(ThreadCase):
         for program in ("./test", "./sends"):
             with self.subTest(program=program):
                 text = self.text("explore", "--seed=1", "--trials=150", "--keep-going", "--no-save",
-                                 "--no-shrink", "--set=no-excuse=survey", "--json", "--", program,
-                                 code=1)
+                                 "--no-shrink", "--json", "--", program, code=1)
                 report = json.loads(text[text.index("{"):text.rindex("}") + 1])
                 self.assertEqual(report["inconclusive"], 0)
                 self.assertGreater(report["failing"], 20)
@@ -177,6 +181,20 @@ class DrawnStalls(ThreadCase):
         trials = [json.loads(it)["schedule"] for it in Path("log").read_text().splitlines()]
         lengths = {tuple(it["arguments"][-1] for it in each["deviations"]) for each in trials}
         self.assertEqual(lengths, {(), ("5ms",), ("5ms", "5ms")})
+
+    def test_a_server_draws_only_while_it_may_have_faults_and_within_the_plan(self):
+        self.build(BUSY_SERVER)
+        file = self.cluster("node db: ./test", "client: sleep 0.05", "final: sleep 0.05")
+        self.report("explore", file, "--seed=1", "--trials=150", "--kinds=crash,stall=2",
+                    "--trial-log=log", "--continue=memory.db")
+        trials = [json.loads(it)["schedule"] for it in Path("log").read_text().splitlines()]
+        counts = {sum(it["action"] == "stall" for it in each["deviations"]) for each in trials}
+        self.assertEqual(counts, {0, 1, 2})
+        self.assertNotIn(b"drawn-stalls", Path("memory.db").read_bytes())
+
+    def test_a_very_long_stall_is_tried(self):
+        self.build(MIXED_STEPS.replace("order[0] != order[3]", "0"))
+        self.search("./test", code=0, trials=10, options=["--kinds=stall=200:100h"])
 
     def test_a_green_result_names_the_race_detector_unless_it_has_one(self):
         search = "explore", "--seed=1", "--trials=5", "--", "./test"

@@ -13,7 +13,6 @@
 #include <partita/faults/generators.hpp>
 #include <partita/faults/kind.hpp>
 #include <partita/partita.hpp>
-#include <partita/schedules/excuses.hpp>
 #include <partita/schedules/runner.hpp>
 #include <partita/trials/explore.hpp>
 #include <programs/stalls/interleaving.hpp>
@@ -25,8 +24,6 @@ using namespace std::chrono_literals;
 using detail::place_table;
 using detail::rare_orders;
 using testing::ElementsAre;
-using testing::HasSubstr;
-using testing::IsEmpty;
 
 constexpr int draws = 200;
 
@@ -93,8 +90,7 @@ TEST(rare_orders, repeat_the_stalls_before_a_new_place_until_it_is_no_longer_rar
     trial_report report;
     report.drawn_stalls = {stall_at("open+0x0"), stall_at("close+0x0")};
     report.tally.places = {visits_of("take+0x0", place_kind::lock, 1, 1)};
-    const schedule input{
-        {}, {}, {stall_at("given+0x0"), report.drawn_stalls[0], report.drawn_stalls[1]}};
+    const schedule input{{}, {}, {stall_at("given+0x0")}};
     rare_orders orders;
     EXPECT_FALSE(orders.has_turn());
     orders.learn(input, report, odds, &report.tally.places.front());
@@ -134,15 +130,16 @@ TEST(drawn_stalls, a_counterexample_names_them) {
     });
     EXPECT_THAT(outcome.found.value().deviations, ElementsAre(stall_at("take+0x0")));
     EXPECT_FALSE(draws_stalls(outcome.found.value()));
-    EXPECT_THAT(outcome.shortfalls, IsEmpty());
+    EXPECT_EQ(outcome.inconclusive, 0);
 }
 
-TEST(drawn_stalls, a_failure_that_needs_their_breakpoints_is_excused_and_named) {
+TEST(drawn_stalls, a_failure_that_does_not_repeat_with_their_names_is_inconclusive) {
     const explore_outcome outcome = search_with(draws_stalls);
     EXPECT_FALSE(outcome.found);
     EXPECT_EQ(outcome.trials, 100);
-    EXPECT_NE(outcome.excuses.trials_of(excuse::survey), 0);
-    EXPECT_THAT(outcome.shortfalls, ElementsAre(HasSubstr("fails with breakpoints")));
+    const auto& [input, report] = outcome.first_inconclusive.value();
+    EXPECT_TRUE(draws_stalls(input));
+    EXPECT_EQ(report.violation.value().kind, "failure did not repeat");
 }
 
 }  // namespace partita::drawn_stalls_test

@@ -156,10 +156,17 @@ class default_search final : public shape_table {
 
     trial_worth learn(const drawn_trial& trial, const trial_report& report) override {
         const auto* const drawn = std::any_cast<shared_intent>(&trial.intent);
-        const shared_intent intent =
-            drawn != nullptr ? *drawn
-                             : std::make_shared<trial_intent>(
-                                   trial_intent{{space_, space_.user_lines.background()}});
+        shared_intent intent = drawn != nullptr ? *drawn
+                                                : std::make_shared<trial_intent>(trial_intent{
+                                                      {space_, space_.user_lines.background()}});
+        std::optional<schedule> with_odds;
+        if (trial.with_odds) {
+            // What builds on this trial needs its stalls, and must not draw others.
+            with_odds = intent->draft.to_schedule(false);
+            trial_intent named = *intent;
+            named.draft = {space_, with_named_events(*with_odds, report)};
+            intent = std::make_shared<trial_intent>(std::move(named));
+        }
         count_work(trial, report);
         if (is_of(part::dense, trial) && intent->draft.odds) {
             auto& costs = space_.costs_by_scale.at(intent->draft.odds->doublings);
@@ -177,7 +184,7 @@ class default_search final : public shape_table {
         if (intent->surveys_fault) {
             stalls_->learn_in_fault(intent->draft.to_schedule(false), report);
         } else if (stalls_) {
-            stalls_->learn(intent->draft.world, trial.schedule, report);
+            stalls_->learn(trial.schedule, report, with_odds);
         }
         trial_worth worth;
         worth.disturbs_first_start = disturbs_first_start(trial, intent->draft);

@@ -125,6 +125,16 @@ inline constexpr std::int64_t noise_repeats_max = 4;
 inline constexpr std::int64_t stalls_max = 128;
 /// A trial has time for long or repeated stalls at this many places.
 inline constexpr std::int64_t few_places = 5;
+/// In an interpreter or a server, few of the watched places belong to the race.
+inline constexpr std::int64_t interleaving_weight = 100;
+/// Of a small program, a trial can watch all of them.
+inline constexpr std::int64_t small_interleaving_weight = 1'200;
+/// Stalls at known places are long enough to outlast a time slice, a sleep or a request.
+inline constexpr std::int64_t known_places_weight = 300;
+/// The runtime of a language has far more places than the program, and seldom the race.
+inline constexpr std::int64_t trials_per_library_watch = 6;
+/// Short stalls at system calls mostly repeat the orders that those at instructions give.
+inline constexpr std::int64_t trials_per_call_watch = 8;
 /// A race needs two or three switches, and few visits that take time lead to one.
 inline constexpr std::int64_t timed_visits_min = 4;
 /// With more, the threads advance in step, and none gets far ahead of the others.

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <utility>
 #include <vector>
 
+#include <partita/faults/thread_site.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/trials/delays.hpp>
 #include <partita/trials/reducer.hpp>
@@ -83,6 +85,20 @@ void join_stalls(shrink_outcome& current, runner& trials) {
     }
 }
 
+/// If threads run the same code, a stall may only decide which of them comes first to the other.
+void try_for_any_thread(shrink_outcome& current, runner& trials) {
+    const std::vector<deviation> stalls = detail::stalls_of(current.smallest);
+    if (stalls.size() != 2) return;
+    for (const deviation& each : stalls) {
+        thread_site site = thread_site_of(each.site.parts()).value();
+        if (std::exchange(site.thread, 0) == 0) continue;
+        schedule candidate = current.smallest;
+        std::erase_if(candidate.deviations, detail::is_stall_line);
+        candidate.deviations.push_back({each.action, site_label(to_text(site)), each.arguments});
+        if (reducer(current, trials).try_candidate(canonical(std::move(candidate)))) return;
+    }
+}
+
 void reduce_stalls(shrink_outcome& current, runner& trials, const shrink_options& options,
                    const parameter_names& fixed) {
     // Many failures need two stalls, so a search for fewer than that would often be in vain.
@@ -104,6 +120,7 @@ void reduce_stalls(shrink_outcome& current, runner& trials, const shrink_options
         if (stall_count(shrunk.smallest) < stall_count(current.smallest))
             current = std::move(shrunk);
     }
+    try_for_any_thread(current, trials);
     for (std::size_t index = 0; index < current.smallest.deviations.size(); ++index) {
         if (detail::is_stall_line(current.smallest.deviations[index]))
             lengthen_stall(index, current, trials);

@@ -10,7 +10,7 @@
 namespace partita {
 
 /// The value of drawn_stalls_parameter. A search replaces it with the stalls that the trial has
-/// drawn, so no stored schedule has it, and its form may change.
+/// drawn, so no corpus has it, and its form may change.
 struct drawn_stalls {
     std::string node;
     stall_odds odds;

@@ -136,6 +136,7 @@ class program_attachment final : public trial_attachment {
         threads_.emplace(parts_.schedule.stalls, parts_.schedule.stall_draw,
                          survey_for(parts_.schedule, parts_.decisions, parts_.query),
                          parts_.nemesis, gate.is_open);
+        threads_->suspend_draw_by(gate.is_suspended);
         if (offers_loopback(parts_)) threads_->offer_loopback();
         const settings& parameters = parts_.schedule.settings;
         if (parameters.has(app_.detail_parameter) &&

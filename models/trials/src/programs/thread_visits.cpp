@@ -1,6 +1,7 @@
 #include "thread_visits.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include <partita/text/duration.hpp>
 
@@ -39,7 +40,9 @@ std::optional<thread_watch> thread_visits::watch(node_id id) {
         if (each.ordinal > past)
             request.choices.push_back({each.place, each.thread, each.ordinal - past});
     }
-    if (draws_at(id)) request.odds = draw_.value().odds;
+    // A machine counts only the first visits while it draws, so after a crash the ordinals would
+    // not be those of a replay.
+    if (draws_at(id) && !std::exchange(has_begun_draw_, true)) request.odds = draw_.value().odds;
     return request;
 }
 
@@ -90,7 +93,8 @@ duration thread_visits::count_visit(node_id id, const thread_visit& report,
         time += injector_.at_thread({node, thread, entry->first, visits.count},
                                     report.is_concurrent && thread == 0, loopback);
     }
-    if (report.drawn_stall == duration{0}) return time;
+    if (report.drawn_stall == duration{0} || (is_suspended_ != nullptr && *is_suspended_))
+        return time;
     const std::uint32_t thread = draw_.value().odds.names_threads ? report.thread : 0;
     add_drawn({node, thread, entry->first, place.threads[thread].count}, report.drawn_stall);
     return report.drawn_stall;

@@ -30,6 +30,8 @@ class thread_visits final : public thread_site_port {
     }
     /// Offers the sites on the loopback interface to a search. Call before the first visit.
     void offer_loopback() { offers_loopback_ = true; }
+    /// No drawn stall acts while this is true. It must outlive this.
+    void suspend_draw_by(const bool& is_suspended) { is_suspended_ = &is_suspended; }
     /// Whether the node's machine has anything to report.
     [[nodiscard]] bool watches(node_id) const;
     [[nodiscard]] std::optional<thread_watch> watch(node_id) override;
@@ -71,6 +73,8 @@ class thread_visits final : public thread_site_port {
     bool offers_loopback_ = false;
     nemesis& injector_;
     const bool& is_open_;
+    const bool* is_suspended_ = nullptr;
+    bool has_begun_draw_ = false;
     std::map<node_id, place_table> nodes_;
     std::vector<deviation> drawn_;
 };

@@ -50,8 +50,8 @@ enum class survey_depth : std::uint8_t {
     offers,      ///< the same, and each may stall
 };
 
-/// How a machine draws stalls while its program runs. Some visits of the watched places take a drawn
-/// time, and the thread stalls if another one could run within that time. The visits of these
+/// How a machine draws stalls while its program runs. Some visits of the watched places take a
+/// drawn time, and the thread stalls if another one could run within that time. The visits of these
 /// places are reported, as in a survey.
 struct stall_odds {
     /// The value of a share or a chance that stands for all.
@@ -100,7 +100,7 @@ struct thread_visit {
     std::uint32_t thread = 0;
     bool is_concurrent = false;  ///< the program has another thread that could use a stall
     bool is_last = false;        ///< later visits of the place are not reported
-    duration drawn_stall{0};     ///< the machine has decided that the thread stalls this long
+    duration drawn_stall{0};     ///< that the machine proposes; the port may refuse it
 };
 
 class thread_site_port {

@@ -17,7 +17,7 @@ bool draws_stalls();
 bool draws_at_point(std::uint32_t point);
 /// Call for each visit of a place that is counted. Returns whether the draw begins with this one.
 bool begin_draw_at(std::uint32_t place, std::uint64_t ordinal);
-/// Call for a visit of the current thread while it has a rival. Returns the length of a stall, or 0.
+/// Call for a visit of the current thread while it has a rival. Returns a stall's length, or 0.
 long draw_stall(const thread&, const protocol::point_visit&);
 
 }  // namespace partita::guest

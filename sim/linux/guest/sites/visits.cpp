@@ -150,8 +150,9 @@ long visit(thread& self, protocol::point_visit report, std::uint32_t place, bool
         report.is_last = 1;
     if (is_surveyed && report.is_concurrent != 0 && report.asks == 0)
         report.drawn_stall = draw_stall(self, report);
+    if (report.drawn_stall != 0) report.asks = 1;
     send(report);
-    return report.asks != 0 ? exchange_records_unnoticed() : report.drawn_stall;
+    return report.asks != 0 ? exchange_records_unnoticed() : 0;
 }
 
 void stall(thread& self, long time) {

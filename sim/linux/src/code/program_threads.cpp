@@ -195,8 +195,8 @@ void program_threads::visit(const protocol::point_visit& report, const record_si
                                                   .is_concurrent = can_race,
                                                   .is_last = report.is_last != 0,
                                                   .drawn_stall = duration(report.drawn_stall)});
-    if (time != duration{0}) stall_ = {.place = details.name, .time = time};
     if (report.asks == 0) return;
+    stall_ = {.place = details.name, .time = time};
     std::string reply;
     protocol::append_record(reply, protocol::reply{time.count()});
     sink(reply);

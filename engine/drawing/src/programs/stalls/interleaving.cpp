@@ -50,9 +50,9 @@ std::string_view function_key_of(std::string_view place) {
     return place.find('@') == std::string_view::npos ? function_of_place(place) : place;
 }
 
-/// The runtime of a language has far more places than the program, and seldom the race.
 std::vector<reached_function> draw_candidates(const place_table& table) {
-    const bool takes_libraries = !table.has_own_code() || *gen::one_in(6);
+    const bool takes_libraries =
+        !table.has_own_code() || *gen::one_in(odds::trials_per_library_watch);
     std::map<std::uint64_t, bool> takes_group;
     std::vector<reached_function> functions;
     for (const auto& [name, place] : table.places()) {
@@ -92,60 +92,60 @@ std::uint32_t draw_share(std::uint64_t visits) {
     return stall_odds::whole >> *gen::below(std::min(halvings, halvings_max) + 1);
 }
 
-std::uint64_t expected_visits(const counts_by_kind& visits, const stall_odds& odds) {
+std::uint64_t expected_visits(const counts_by_kind& visits, const stall_odds& draw) {
     return 1 +
-           std::inner_product(visits.begin(), visits.end(), odds.shares.begin(), std::uint64_t{0}) /
+           std::inner_product(visits.begin(), visits.end(), draw.shares.begin(), std::uint64_t{0}) /
                stall_odds::whole;
 }
 
-void draw_shares(const place_table& table, const counts_by_kind& visits, stall_odds& odds) {
+void draw_shares(const place_table& table, const counts_by_kind& visits, stall_odds& draw) {
     constexpr std::uint32_t own_kibibytes_min = 16;
     constexpr std::uint32_t own_kibibytes_max = 1 << 16;
     // Without any instruction, the program may be one that notices breakpoints.
     const bool has_only_calls = table.count(place_kind::call) == table.places().size();
-    if (has_only_calls || *gen::one_in(odds.is_eager ? 2 : 8))
-        odds.shares[call] = draw_share(visits[call]);
+    if (has_only_calls || *(draw.is_eager ? gen::coin() : gen::one_in(odds::trials_per_call_watch)))
+        draw.shares[call] = draw_share(visits[call]);
     if (has_only_calls) return;
-    odds.shares[lock] = odds.shares[atomic] = draw_share(visits[lock] + visits[atomic]);
+    draw.shares[lock] = draw.shares[atomic] = draw_share(visits[lock] + visits[atomic]);
     // Most accesses touch nothing that is shared, but an atomic load is one of them too.
     if (visits[lock] + visits[atomic] == 0 || *gen::coin())
-        odds.shares[access] = std::min(odds.shares[lock], draw_share(visits[access]));
+        draw.shares[access] = std::min(draw.shares[lock], draw_share(visits[access]));
     // Code that no trial has reached may be anywhere. Each doubling gets the same work.
-    odds.own_kibibytes = own_kibibytes_min;
-    while (odds.own_kibibytes < own_kibibytes_max && *gen::coin()) odds.own_kibibytes *= 2;
+    draw.own_kibibytes = own_kibibytes_min;
+    while (draw.own_kibibytes < own_kibibytes_max && *gen::coin()) draw.own_kibibytes *= 2;
 }
 
 /// Returns the visits of all places in the chosen functions, and of all calls.
-visit_counts draw_places(const place_table& table, stall_odds& odds) {
+visit_counts draw_places(const place_table& table, stall_odds& draw) {
     // Each takes two real signals, so these cost about as much as the start of a small program.
     constexpr std::uint64_t visits_max = 600;
     visit_counts visits;
     for (const reached_function& each : draw_functions(table)) {
-        odds.functions.push_back(each.places.front()->place);
+        draw.functions.push_back(each.places.front()->place);
         for (const place_visits* const place : each.places) visits.add(*place);
     }
     for (const auto& [name, place] : table.places()) {
         if (place.front().kind == call) visits.add(place.front());
     }
-    draw_shares(table, visits.all, odds);
-    const auto cost_of = [&](std::size_t it) { return visits.all.at(it) * odds.shares.at(it); };
-    while (expected_visits(visits.all, odds) > visits_max)
-        odds.shares.at(std::ranges::max(std::array{call, lock, atomic, access}, {}, cost_of)) /= 2;
+    draw_shares(table, visits.all, draw);
+    const auto cost_of = [&](std::size_t it) { return visits.all.at(it) * draw.shares.at(it); };
+    while (expected_visits(visits.all, draw) > visits_max)
+        draw.shares.at(std::ranges::max(std::array{call, lock, atomic, access}, {}, cost_of)) /= 2;
     return visits;
 }
 
 /// Returns about how many visits take time.
-std::int64_t draw_timed_visits(const visit_counts& visits, stall_odds& odds) {
-    const std::int64_t most = odds.is_eager ? odds::stalls_max : odds::timed_visits_max;
-    const std::int64_t allowed = std::max(odds.stalls_max, 1U);
-    const auto all = static_cast<std::int64_t>(expected_visits(visits.all, odds));
+std::int64_t draw_timed_visits(const visit_counts& visits, stall_odds& draw) {
+    const std::int64_t most = draw.is_eager ? odds::stalls_max : odds::timed_visits_max;
+    const std::int64_t allowed = std::max(draw.stalls_max, 1U);
+    const auto all = static_cast<std::int64_t>(expected_visits(visits.all, draw));
     // Only this gives each order of a short test about the same chance.
     if (all <= std::min(most, allowed) && !*gen::seldom()) return all;
     const std::int64_t count = std::min(*gen::magnitude(odds::timed_visits_min, most), allowed);
-    odds.favours_first_visits = *gen::coin();
-    odds.chance = static_cast<std::uint32_t>(
+    draw.favours_first_visits = *gen::coin();
+    draw.chance = static_cast<std::uint32_t>(
         stall_odds::whole * static_cast<std::uint64_t>(count) /
-        expected_visits(odds.favours_first_visits ? visits.first : visits.all, odds));
+        expected_visits(draw.favours_first_visits ? visits.first : visits.all, draw));
     return count;
 }
 
@@ -163,20 +163,20 @@ stall_odds draw_interleaving(const place_table& table, stall_pace pace,
                              const stall_limits& limits) {
     constexpr std::uint32_t doubling_chance = stall_odds::whole * 2 / 5;
     constexpr std::int64_t units_per_stall = 4;  // on average, with all doublings
-    stall_odds odds{.seed = *gen::seed(),
+    stall_odds draw{.seed = *gen::seed(),
                     .is_eager = pace.is_eager,
                     .length_min = limits.length.value_or(delay_unit),
                     .delay_max = limits.delay_max,
                     .stalls_max = limits.stalls_max};
-    const visit_counts visits = draw_places(table, odds);
-    odds.doubling_chance = *gen::seldom() ? 0 : doubling_chance;
-    odds.thread_doublings = *gen::seldom() ? 2 : 0;
-    odds.names_threads = *gen::coin();
-    const std::int64_t steps = draw_timed_visits(visits, odds);
-    odds.unit = std::clamp(limits.delay_max / (units_per_stall * steps), delay_unit, pace.unit);
+    const visit_counts visits = draw_places(table, draw);
+    draw.doubling_chance = *gen::seldom() ? 0 : doubling_chance;
+    draw.thread_doublings = *gen::seldom() ? 2 : 0;
+    draw.names_threads = *gen::coin();
+    const std::int64_t steps = draw_timed_visits(visits, draw);
+    draw.unit = std::clamp(limits.delay_max / (units_per_stall * steps), delay_unit, pace.unit);
     // By then, the other threads have taken all their steps.
-    odds.length_max = limits.length.value_or(odds.unit * units_per_stall * 2 * steps);
-    return odds;
+    draw.length_max = limits.length.value_or(draw.unit * units_per_stall * 2 * steps);
+    return draw;
 }
 
 }  // namespace partita::detail

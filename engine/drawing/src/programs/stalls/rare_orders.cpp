@@ -11,10 +11,13 @@ namespace {
 
 rare_orders::order order_up_to(const place_visits& visits, schedule input,
                                const trial_report& report, const stall_odds& draw) {
-    input.deviations.resize(input.deviations.size() - report.drawn_stalls.size() +
-                            visits.earlier_stalls);
-    return {
-        std::move(input), visits.node, {visits.place, 0, visits.first}, {draw.is_eager, draw.unit}};
+    input.application.parameters.erase(std::string(drawn_stalls_parameter));
+    input.deviations.insert(input.deviations.end(), report.drawn_stalls.begin(),
+                            report.drawn_stalls.begin() + visits.earlier_stalls);
+    return {.schedule = std::move(input),
+            .node = visits.node,
+            .visit = {visits.place, 0, visits.first},
+            .pace = {draw.is_eager, draw.unit}};
 }
 
 }  // namespace
@@ -22,6 +25,7 @@ rare_orders::order order_up_to(const place_visits& visits, schedule input,
 void rare_orders::learn(const schedule& input, const trial_report& report, const stall_odds& draw,
                         const place_visits* first_new) {
     constexpr std::size_t orders_max = 32;
+    constexpr std::uint32_t share_min = stall_odds::whole / 8;
     ++trials_;
     for (const place_visits& visits : report.tally.places) {
         // A trial that has repeated an order has drawn no stall before its place.
@@ -32,8 +36,7 @@ void rare_orders::learn(const schedule& input, const trial_report& report, const
         if (known == orders_.end()) continue;
         // A trial that watches a part of the places stands for others that have missed this one.
         const std::uint64_t arrivals =
-            known->arrivals +
-            stall_odds::whole / std::max(draw.shares.at(visits.kind), stall_odds::whole / 8);
+            known->arrivals + stall_odds::whole / std::max(draw.shares.at(visits.kind), share_min);
         // The other threads are in another state each time, and the race may need one of these.
         *known = order_up_to(visits, input, report, draw);
         known->arrivals = arrivals;

@@ -24,7 +24,7 @@ class rare_orders {
         std::uint64_t arrivals = 0;  ///< about how many trials have reached it
     };
 
-    /// Takes a trial that has drawn its stalls, which end its schedule. `first_new` is the first
+    /// Takes a trial that has drawn stalls with these odds. `first_new` is the first
     /// place in it that no earlier trial has reached, or null.
     void learn(const schedule&, const trial_report&, const stall_odds&,
                const place_visits* first_new);

@@ -30,10 +30,10 @@ bool has_several_processors(const schedule& input) {
     return entry != input.application.parameters.end() && entry->second == several_processors;
 }
 
-std::optional<drawn_stalls> draw_in(const application_reference& world) {
-    const auto entry = world.parameters.find(std::string(drawn_stalls_parameter));
-    if (entry == world.parameters.end()) return std::nullopt;
-    return parse_drawn_stalls(entry->second).value();
+/// Requires: draws_stalls().
+stall_odds odds_in(const schedule& input) {
+    const std::string& text = input.application.parameters.at(std::string(drawn_stalls_parameter));
+    return parse_drawn_stalls(text).value().value().odds;
 }
 
 /// An interpreter is never small, because its executable counts as the program's own code.
@@ -115,8 +115,8 @@ const place_visits* stall_generator::learn_places(const schedule& input,
     return first_new;
 }
 
-void stall_generator::learn(const application_reference& drawn, const schedule& input,
-                            const trial_report& report) {
+void stall_generator::learn(const schedule& input, const trial_report& report,
+                            const std::optional<schedule>& with_odds) {
     // A trial lasts whole seconds, but a runner prints until its end.
     if (const auto& lines = report.tally.timeline.lines; trials_++ == 0)
         usual_time_ = lines.empty() ? report.tally.time : lines.back().time;
@@ -125,12 +125,13 @@ void stall_generator::learn(const application_reference& drawn, const schedule& 
     work_in_seed_ += report.work;
     if (ladder_) ladder_->learn(input, report);
     const place_visits* const first_new = learn_places(input, report);
-    if (const std::optional<drawn_stalls> draw = draw_in(drawn)) {
-        draw_counts& counts = draws_.at(draw->odds.is_eager ? 1 : 0);
+    if (with_odds && draws_stalls(*with_odds)) {
+        const stall_odds draw = odds_in(*with_odds);
+        draw_counts& counts = draws_.at(draw.is_eager ? 1 : 0);
         ++counts.trials;
         counts.with_stalls += report.drawn_stalls.size() > 1 ? 1 : 0;
         if (report.verdict == verdict::holds)
-            rare_orders_.learn(input, report, draw->odds, first_new);
+            rare_orders_.learn(*with_odds, report, draw, first_new);
     }
     for (std::size_t index = 0; index < input.deviations.size(); ++index) {
         const deviation& each = input.deviations[index];
@@ -256,17 +257,21 @@ void stall_generator::add_long_stalls(const place_table& table, schedule& draft)
     }
 }
 
-/// A race in an interpreter or a server often needs a stall that outlasts a time slice or a request.
 /// Where the threads seldom run at the same time, a trial finds few moments for a stall of its own.
 std::optional<stall_pace> stall_generator::draw_pace_for(const place_table& table) const {
-    constexpr std::uint64_t usual = 100;
-    const bool is_small = is_small_program(table);
-    const auto weight_of = [&](std::uint64_t weight, const draw_counts& counts) {
+    // The sum of longer stalls would not fit into stall_odds.
+    constexpr duration named_length_max = std::chrono::hours(24);
+    const auto& sizes = plan_.sizes.at(static_cast<std::size_t>(fault_kind::stall));
+    if (std::ranges::any_of(sizes, [&](duration it) { return it > named_length_max; }))
+        return std::nullopt;
+    const auto weight_of = [](std::uint64_t weight, const draw_counts& counts) {
         return 1 + weight * counts.with_stalls / counts.trials;
     };
-    const std::size_t choice =
-        *gen::weighted_index({weight_of(is_small ? 12 * usual : usual, draws_.front()),
-                              weight_of(usual, draws_.back()), 3 * usual});
+    const std::size_t choice = *gen::weighted_index(
+        {weight_of(
+             is_small_program(table) ? odds::small_interleaving_weight : odds::interleaving_weight,
+             draws_.front()),
+         weight_of(odds::interleaving_weight, draws_.back()), odds::known_places_weight});
     return choice == draws_.size() ? std::nullopt : std::optional(draw_pace(choice == 1));
 }
 
@@ -346,7 +351,7 @@ void stall_generator::add_stalls(schedule& draft, bool keeps_world) {
         draft = canonical(std::move(draft));
         return;
     }
-    // The first turns of the sweep are at the test's own exchanges, and later ones at the runtime's.
+    // The sweep begins with the test's own exchanges, and continues with those of the runtime.
     const bool has_swept = is_small_program(table) && trials_ > odds::small_test_trials;
     if (!sweep_.empty() && *gen::seldom() && (!has_swept || *gen::seldom())) {
         add_at_exchange(draft);

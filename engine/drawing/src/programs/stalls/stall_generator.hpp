@@ -29,8 +29,8 @@ class stall_generator {
 
     /// Returns a schedule that should be surveyed before the next batch, if there is one.
     [[nodiscard]] std::optional<schedule> next_survey();
-    /// `drawn` is what the trial was drawn with, and the schedule names the stalls that it had.
-    void learn(const application_reference& drawn, const schedule&, const trial_report&);
+    /// If the trial has drawn stalls, its schedule names them, and `with_odds` is its draft.
+    void learn(const schedule&, const trial_report&, const std::optional<schedule>& with_odds);
     /// In place of learn(), for the survey of a trial with drawn faults.
     void learn_in_fault(const schedule& faults, const trial_report&);
     [[nodiscard]] const fault_places& places_in_faults() const { return in_faults_; }
@@ -58,7 +58,7 @@ class stall_generator {
     [[nodiscard]] const node_tables::value_type& draw_node(const node_tables&);
     [[nodiscard]] bool shares_start() const;
     [[nodiscard]] node_tables& tables_for(const schedule&);
-    /// Returns the first place of the program's own code that no earlier trial has reached, or null.
+    /// Returns the first place in the program's own code that is new, or null.
     const place_visits* learn_places(const schedule&, const trial_report&);
     /// Keeps the stalls that follow `others` other deviations within the plan and the bound of
     /// their delay.
