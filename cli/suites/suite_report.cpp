@@ -196,7 +196,8 @@ std::set<std::string> missing_checks_in(const suite_results& results) {
         const listed_test& test = results.suite.tests[index];
         const test_record& record = results.progress.records[index];
         // An interpreter may start tools of other languages, which are not under test.
-        if ((record.status() != test_status::stable && record.status() != test_status::leaking) ||
+        if ((record.status() != test_status::stable && record.status() != test_status::leaking &&
+             record.status() != test_status::sensitive) ||
             test.read_report == suites::read_plugin_report)
             continue;
         for (const auto& [path, stamp] : record.stamps) files.insert("./" + path);

@@ -57,18 +57,10 @@ using shared_file = std::shared_ptr<const cluster_file>;
 
 // ---- nodes and commands ------------------------------------------------------------------------
 
-/// Only for a program of the project, because the user builds no other.
 std::vector<std::string> missing_checks_of_command(const settings& parameters) {
-    const std::filesystem::path program =
-        command_words(parameters.value("command")).value().front();
-    const std::filesystem::path directory =
-        parameters.is(directory_parameter, "none") ? "." : parameters.value(directory_parameter);
-    std::error_code ignored;  // the path is then empty
-    const std::filesystem::path file = std::filesystem::relative(directory / program, ignored);
-    if (!program.has_parent_path() || file.empty() ||
-        (program.is_absolute() && *file.begin() == ".."))
-        return {};
-    return engine::missing_checks_of("./" + file.string());
+    return engine::missing_checks_of_own(
+        command_words(parameters.value("command")).value().front(),
+        parameters.is(directory_parameter, "none") ? "." : parameters.value(directory_parameter));
 }
 
 /// The parameters that only a single program has.

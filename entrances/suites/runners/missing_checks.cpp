@@ -1,6 +1,7 @@
 #include <entrances/suites/runners/missing_checks.hpp>
 
 #include <optional>
+#include <system_error>
 
 #include <entrances/suites/runners/runner.hpp>
 #include <partita/processes/threads.hpp>
@@ -33,6 +34,16 @@ std::vector<std::string> missing_checks_of(const std::string& file) {
     if (!reason.empty())
         lines.push_back("goroutines that are blocked permanently (" + reason + ")");
     return lines;
+}
+
+std::vector<std::string> missing_checks_of_own(const std::filesystem::path& program,
+                                               const std::filesystem::path& directory) {
+    std::error_code ignored;  // the path is then empty
+    const std::filesystem::path file = std::filesystem::relative(directory / program, ignored);
+    if (!program.has_parent_path() || file.empty() ||
+        (program.is_absolute() && *file.begin() == ".."))
+        return {};
+    return missing_checks_of("./" + file.string());
 }
 
 }  // namespace partita::engine

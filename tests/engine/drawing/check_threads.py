@@ -194,7 +194,8 @@ class DrawnStalls(ThreadCase):
 
     def test_a_very_long_stall_is_tried(self):
         self.build(MIXED_STEPS.replace("order[0] != order[3]", "0"))
-        self.search("./test", code=0, trials=10, options=["--kinds=stall=200:100h"])
+        report = self.search("./test", code=4, trials=10, options=["--kinds=stall=200:100h"])
+        self.assertEqual(report["first_inconclusive"]["reason"]["kind"], "client does not exit")
 
     def test_a_green_result_names_the_race_detector_unless_it_has_one(self):
         search = "explore", "--seed=1", "--trials=5", "--", "./test"

@@ -93,13 +93,13 @@ TEST(rare_orders, repeat_the_stalls_before_a_new_place_until_it_is_no_longer_rar
     const schedule input{{}, {}, {stall_at("given+0x0")}};
     rare_orders orders;
     EXPECT_FALSE(orders.has_turn());
-    orders.learn(input, report, odds, &report.tally.places.front());
+    orders.learn(input, report, odds, report.tally.places);
     ASSERT_TRUE(orders.has_turn());
     const rare_orders::order order = orders.take_turn();
     EXPECT_THAT(order.schedule.deviations,
                 ElementsAre(stall_at("given+0x0"), stall_at("open+0x0")));
     EXPECT_EQ(order.visit.place, "take+0x0");
-    for (int trial = 0; trial < 20; ++trial) orders.learn(input, report, odds, nullptr);
+    for (int trial = 0; trial < 20; ++trial) orders.learn(input, report, odds, {});
     EXPECT_FALSE(orders.has_turn());
 }
 

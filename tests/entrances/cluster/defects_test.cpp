@@ -44,7 +44,8 @@ TEST(program_defect, is_a_misuse_that_the_runtime_of_go_reports) {
     };
     for (const char* const each :
          {"panic: send on closed channel", "panic: close of closed channel [recovered]",
-          "panic: sync: negative WaitGroup counter", "fatal error: sync: unlock of unlocked mutex"})
+          "waiting...panic: send on closed channel", "panic: sync: negative WaitGroup counter",
+          "fatal error: sync: unlock of unlocked mutex"})
         EXPECT_EQ(defect_of(each), program_defect::runtime) << each;
     for (const char* const each : {"panic: gave up before a send on closed channel",
                                    "panic: sync: the leader has not answered"})

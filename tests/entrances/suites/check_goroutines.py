@@ -114,6 +114,16 @@ class Deadlocks(GoCase):
                       self.text("test", "--once", "--set=recovers=5s", "--", "go", "test", code=4))
 
 
+class Misuses(GoCase):
+    def test_one_counts_at_any_delay_unless_the_test_has_only_logged_it(self):
+        late = "c := make(chan int, 1); go func() { c <- 1 }();" \
+               "select { case <-c: case <-time.After(time.Second): %s }"
+        self.module({"Late": late % 'print("waiting"); close(c); time.Sleep(time.Minute)',
+                     "Logged": 'println("panic: send on closed channel");' + late % "t.FailNow()"})
+        self.assert_statuses(self.search("--", "go", "test", code=1, trials=150),
+                             {"TestLate": "flaky", "TestLogged": "sensitive to time"})
+
+
 class Leaks(GoCase):
     def test_each_kind_of_wait_is_listed_and_can_fail_the_run(self):
         self.module({name: f"go func() {{ {it} }}(); time.Sleep(time.Millisecond)"

@@ -6,6 +6,20 @@
 #include "report_text.hpp"
 
 namespace partita::detail {
+namespace {
+
+/// A program can pass any text to panic(), so the message must begin as the runtime's does.
+bool is_go_misuse(std::string_view message) {
+    return report_text::starts_with_any(
+        message, {"runtime error: invalid memory address", "unexpected fault address",
+                  "all goroutines are asleep", "concurrent map", "assignment to entry in nil map",
+                  "send on closed channel", "close of closed channel", "close of nil channel",
+                  "sync: negative WaitGroup", "sync: WaitGroup ", "sync: inconsistent mutex",
+                  "sync: unlock of unlocked", "sync: Unlock of unlocked",
+                  "sync: RUnlock of unlocked", "sync.Cond is copied"});
+}
+
+}  // namespace
 
 program_defect defect_before_abort(std::string_view line) {
     // perror() begins its line as the allocator does.
@@ -24,6 +38,12 @@ program_defect defect_before_abort(std::string_view line) {
             line, {"*** stack smashing detected ***", "*** buffer overflow detected ***",
                    "*** longjmp causes uninitialized stack frame ***"}))
         return program_defect::stack;
+    // Go does not end the program's last line first, and no report begins within a line.
+    for (const std::string_view each : {"panic: ", "fatal error: "}) {
+        const std::size_t start = line.find(each, 1);
+        if (start != line.npos && is_go_misuse(line.substr(start + each.size())))
+            return program_defect::runtime;
+    }
     return program_defect::none;
 }
 
@@ -46,18 +66,7 @@ program_defect defect_in(const reported_error& error) {
     if (error.format == "sanitizer" || error.format == "undefined behaviour" ||
         error.format == "go race")
         return program_defect::sanitizer;
-    // A program can pass any text to panic(), so the message must begin as the runtime's does.
-    constexpr auto misuses = std::to_array<std::string_view>(
-        {"runtime error: invalid memory address", "unexpected fault address",
-         "all goroutines are asleep", "concurrent map", "assignment to entry in nil map",
-         "send on closed channel", "close of closed channel", "close of nil channel",
-         "sync: negative WaitGroup", "sync: WaitGroup ", "sync: inconsistent mutex",
-         "sync: unlock of unlocked", "sync: Unlock of unlocked", "sync: RUnlock of unlocked",
-         "sync.Cond is copied"});
-    const bool is_of_runtime =
-        error.format == "go" && std::ranges::any_of(misuses, [&](std::string_view it) {
-            return error.message.starts_with(it);
-        });
+    const bool is_of_runtime = error.format == "go" && is_go_misuse(error.message);
     return is_of_runtime ? program_defect::runtime : program_defect::none;
 }
 

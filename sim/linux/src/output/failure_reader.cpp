@@ -194,11 +194,17 @@ program_failure failure_reader::blame(time_point now, const crash_backtrace* cra
 
 program_defect failure_reader::defect_of(const program_failure& failure, time_point now,
                                          const crash_backtrace* crash) const {
+    // A test program of Go that prints this has survived: it has logged the panic, or a child's.
+    const auto& lines =
+        streams_.at(static_cast<std::size_t>(output_stream::standard_output)).last_lines;
+    const bool has_go_ended = !lines.empty() && lines.back().text == "FAIL";
+    const auto counts = [&](program_defect it) {
+        return it != program_defect::none && (it != program_defect::runtime || !has_go_ended);
+    };
     for (const reported_error& each : failure.errors) {
-        if (const auto defect = defect_in(each); defect != program_defect::none) return defect;
+        if (const auto defect = defect_in(each); counts(defect)) return defect;
     }
-    const bool is_announced =
-        announced_ != program_defect::none && now - announcement_.time <= logged_age_max;
+    const bool is_announced = counts(announced_) && now - announcement_.time <= logged_age_max;
     // A handler of SIGABRT may exit instead.
     if (crash == nullptr) return is_announced ? announced_ : program_defect::none;
     if (crash->signal != "SIGABRT") return program_defect::none;

@@ -24,6 +24,11 @@ void delay_ladder::learn(const schedule& input, const trial_report& report) {
         has_failed_.at(index) = has_failed_.at(index) || delay <= steps.at(index);
 }
 
+bool delay_ladder::has_just_reached_top() const {
+    return trials_ != 0 && ladder_step_after(trials_ - 1) + 1 < steps.size() &&
+           ladder_step_after(trials_) + 1 == steps.size();
+}
+
 // Long stalls reach every order that short ones do, and also outlast sleeps and disks. But a trial
 // that misses a timeout shows nothing else. So most trials take the highest step without a failure.
 duration delay_ladder::draw() {

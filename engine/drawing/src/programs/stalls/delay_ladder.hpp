@@ -22,6 +22,8 @@ class delay_ladder {
 
     /// Call for every trial of the search.
     void learn(const schedule&, const trial_report&);
+    /// Whether the last call of learn() has opened the highest step.
+    [[nodiscard]] bool has_just_reached_top() const;
     /// Returns the bound for the next trial with stalls.
     [[nodiscard]] duration draw();
 

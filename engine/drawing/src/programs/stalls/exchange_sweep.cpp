@@ -46,7 +46,7 @@ constexpr auto exchange_places = std::to_array<std::string_view>({"start",
                                                                   "return from poll"});
 
 /// A request has a name of its own, so its first visits say more than those of a call.
-std::optional<std::uint64_t> turn_cost_of(const place_visits& visits) {
+std::optional<std::uint64_t> turn_cost_of(const place_visits& visits, bool is_small_program) {
     constexpr std::uint64_t call_cost = 4;
     if (visits.place.starts_with(loopback_prefix))
         return visits.thread == 0 ? std::optional<std::uint64_t>(1) : std::nullopt;
@@ -56,15 +56,20 @@ std::optional<std::uint64_t> turn_cost_of(const place_visits& visits) {
         kind == place_kind::call
             ? visits.thread != 0 && std::ranges::count(exchange_places, visits.place) != 0
             : kind != place_kind::access && visits.is_own_code && visits.thread == 0;
-    return is_exchange ? std::optional(call_cost) : std::nullopt;
+    if (!is_exchange) return std::nullopt;
+    return is_small_program && kind != place_kind::call ? 1 : call_cost;
 }
 
 }  // namespace
 
-void exchange_sweep::add(const place_visits& visits) {
-    if (const auto cost = turn_cost_of(visits))
+void exchange_sweep::add(const place_visits& visits, bool is_small_program) {
+    if (const auto cost = turn_cost_of(visits, is_small_program))
         places_.try_emplace({visits.node, visits.place, visits.thread},
                             swept_place{visits, 0, *cost});
+}
+
+void exchange_sweep::begin_again() {
+    for (auto& [key, each] : places_) each.turns = 0;
 }
 
 site_label exchange_sweep::take_turn() {

@@ -13,8 +13,11 @@ namespace partita::detail {
 /// The first visits of all places come first: they belong to the test, and not to what follows it.
 class exchange_sweep {
    public:
-    /// Ignores a place at which nothing is exchanged, or that it has already.
-    void add(const place_visits&);
+    /// Ignores a place at which nothing is exchanged, or that it has already. In a small
+    /// program, the places of its own code come before the system calls.
+    void add(const place_visits&, bool is_small_program);
+    /// Call when trials may have their longest stalls, which the earlier turns have lacked.
+    void begin_again();
 
     [[nodiscard]] bool empty() const { return places_.empty(); }
     /// Requires: it is not empty.

@@ -77,9 +77,10 @@ std::vector<reached_function> draw_functions(const place_table& table) {
     if (std::ssize(functions) <= functions_max) return functions;
     gen::shuffle(functions);
     const auto others = std::ranges::stable_partition(functions, &reached_function::synchronises);
-    const std::ptrdiff_t kept = std::max(functions_max / 2, functions_max - std::ssize(others));
-    if (others.begin() - functions.begin() > kept)
-        functions.erase(functions.begin() + kept, others.begin());
+    const std::ptrdiff_t synchronising =
+        std::max(functions_max / 2, functions_max - std::ssize(others));
+    if (others.begin() - functions.begin() > synchronising)
+        functions.erase(functions.begin() + synchronising, others.begin());
     functions.resize(functions_max);
     return functions;
 }

@@ -1,6 +1,8 @@
 #include "rare_orders.hpp"
 
 #include <algorithm>
+#include <iterator>
+#include <utility>
 
 #include <partita/text/assert.hpp>
 
@@ -9,42 +11,46 @@
 namespace partita::detail {
 namespace {
 
-rare_orders::order order_up_to(const place_visits& visits, schedule input,
-                               const trial_report& report, const stall_odds& draw) {
-    input.application.parameters.erase(std::string(drawn_stalls_parameter));
-    input.deviations.insert(input.deviations.end(), report.drawn_stalls.begin(),
-                            report.drawn_stalls.begin() + visits.earlier_stalls);
-    return {.schedule = std::move(input),
-            .node = visits.node,
-            .visit = {visits.place, 0, visits.first},
-            .pace = {draw.is_eager, draw.unit}};
+/// Makes the order that of this trial, up to the first of these visits.
+void lead_to(const place_visits& visits, const schedule& input, const trial_report& report,
+             const stall_odds& draw, rare_orders::order& order) {
+    order.schedule = input;
+    order.schedule.application.parameters.erase(std::string(drawn_stalls_parameter));
+    std::copy_n(report.drawn_stalls.begin(), visits.earlier_stalls,
+                std::back_inserter(order.schedule.deviations));
+    order.node = visits.node;
+    order.visit = {visits.place, 0, visits.first};
+    order.pace = {draw.is_eager, draw.unit};
 }
 
 }  // namespace
 
 void rare_orders::learn(const schedule& input, const trial_report& report, const stall_odds& draw,
-                        const place_visits* first_new) {
+                        std::span<const place_visits> new_places) {
     constexpr std::size_t orders_max = 32;
     constexpr std::uint32_t share_min = stall_odds::whole / 8;
     ++trials_;
     for (const place_visits& visits : report.tally.places) {
         // A trial that has repeated an order has drawn no stall before its place.
         if (visits.thread != 0 || visits.earlier_stalls == 0) continue;
-        const auto known = std::ranges::find_if(orders_, [&](const order& it) {
+        const auto match = std::ranges::find_if(orders_, [&](const order& it) {
             return it.visit.place == visits.place && it.node == visits.node;
         });
-        if (known == orders_.end()) continue;
+        if (match == orders_.end()) continue;
         // A trial that watches a part of the places stands for others that have missed this one.
-        const std::uint64_t arrivals =
-            known->arrivals + stall_odds::whole / std::max(draw.shares.at(visits.kind), share_min);
+        match->arrivals += stall_odds::whole / std::max(draw.shares.at(visits.kind), share_min);
         // The other threads are in another state each time, and the race may need one of these.
-        *known = order_up_to(visits, input, report, draw);
-        known->arrivals = arrivals;
+        lead_to(visits, input, report, draw, *match);
     }
-    if (first_new == nullptr || first_new->earlier_stalls == 0) return;
+    const auto first = std::ranges::min_element(new_places, {}, [](const place_visits& it) {
+        return std::pair(!it.is_own_code, it.earlier_stalls);
+    });
+    if (first == new_places.end() || !first->is_own_code || first->earlier_stalls == 0) return;
     if (orders_.size() == orders_max)
         orders_.erase(std::ranges::max_element(orders_, {}, &order::arrivals));
-    orders_.push_back(order_up_to(*first_new, input, report, draw));
+    order& added = orders_.emplace_back();
+    added.new_places.assign(new_places.begin(), new_places.end());
+    lead_to(*first, input, report, draw, added);
 }
 
 bool rare_orders::has_turn() const {

@@ -2,7 +2,9 @@
 
 #include <cstdint>
 #include <list>
+#include <span>
 #include <string>
+#include <vector>
 
 #include <partita/runtime/thread_site_port.hpp>
 #include <partita/schedules/trial.hpp>
@@ -21,13 +23,14 @@ class rare_orders {
         std::string node;
         chosen_visit visit;
         stall_pace pace;
-        std::uint64_t arrivals = 0;  ///< about how many trials have reached it
+        std::vector<place_visits> new_places{};  ///< of the first trial that has reached it
+        std::uint64_t arrivals = 0;              ///< about how many trials have reached it
     };
 
-    /// Takes a trial that has drawn stalls with these odds. `first_new` is the first
-    /// place in it that no earlier trial has reached, or null.
+    /// Takes a trial that has drawn stalls with these odds. `new_places` are those of its report
+    /// that no earlier trial has reached, for all threads.
     void learn(const schedule&, const trial_report&, const stall_odds&,
-               const place_visits* first_new);
+               std::span<const place_visits> new_places);
 
     /// Whether some place has been reached by only a small part of the trials.
     [[nodiscard]] bool has_turn() const;

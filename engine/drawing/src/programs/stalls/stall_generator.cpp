@@ -36,6 +36,10 @@ stall_odds odds_in(const schedule& input) {
     return parse_drawn_stalls(text).value().value().odds;
 }
 
+void set_odds(const drawn_stalls& draw, schedule& draft) {
+    draft.application.parameters[std::string(drawn_stalls_parameter)] = to_text(draw);
+}
+
 /// An interpreter is never small, because its executable counts as the program's own code.
 bool is_small_program(const place_table& table) {
     constexpr std::size_t own_places_max = 2'000;
@@ -94,25 +98,28 @@ stall_generator::node_tables& stall_generator::tables_for(const schedule& input)
     return tables_.at(varies_processors_ && has_several_processors(input) ? 1 : 0);
 }
 
-const place_visits* stall_generator::learn_places(const schedule& input,
-                                                  const trial_report& report) {
+std::vector<place_visits> stall_generator::learn_places(const schedule& input,
+                                                        const trial_report& report) {
     const auto is_known = [&](const place_visits& visits) {
         return std::ranges::any_of(tables_, [&](const node_tables& it) {
             return it.contains(visits.node) && it.at(visits.node).places().contains(visits.place);
         });
     };
-    const place_visits* first_new = nullptr;
+    std::vector<place_visits> new_places;
     for (const place_visits& each : report.tally.places) {
         if (!plan_.covers(node_id(each.node)) ||
             (!plan_.allows(fault_kind::stall) && !each.place.starts_with(loopback_prefix)))
             continue;
-        if (each.is_own_code && each.thread == 0 && !is_known(each) &&
-            (first_new == nullptr || each.earlier_stalls < first_new->earlier_stalls))
-            first_new = &each;
+        if (each.thread == 0 && !is_known(each)) new_places.push_back(each);
         tables_for(input)[each.node].add(each);
-        if (has_body_) sweep_.add(each);
     }
-    return first_new;
+    for (const place_visits& each : report.tally.places) {
+        const auto table = tables_for(input).find(each.node);
+        if (has_body_ && table != tables_for(input).end() &&
+            table->second.places().contains(each.place))
+            sweep_.add(each, is_small_program(table->second));
+    }
+    return new_places;
 }
 
 void stall_generator::learn(const schedule& input, const trial_report& report,
@@ -124,14 +131,15 @@ void stall_generator::learn(const schedule& input, const trial_report& report,
     start_work_ = report.tally.start_work;
     work_in_seed_ += report.work;
     if (ladder_) ladder_->learn(input, report);
-    const place_visits* const first_new = learn_places(input, report);
+    if (ladder_ && ladder_->has_just_reached_top()) sweep_.begin_again();
+    const std::vector<place_visits> new_places = learn_places(input, report);
     if (with_odds && draws_stalls(*with_odds)) {
         const stall_odds draw = odds_in(*with_odds);
         draw_counts& counts = draws_.at(draw.is_eager ? 1 : 0);
         ++counts.trials;
         counts.with_stalls += report.drawn_stalls.size() > 1 ? 1 : 0;
         if (report.verdict == verdict::holds)
-            rare_orders_.learn(*with_odds, report, draw, first_new);
+            rare_orders_.learn(*with_odds, report, draw, new_places);
     }
     for (std::size_t index = 0; index < input.deviations.size(); ++index) {
         const deviation& each = input.deviations[index];
@@ -275,8 +283,7 @@ std::optional<stall_pace> stall_generator::draw_pace_for(const place_table& tabl
     return choice == draws_.size() ? std::nullopt : std::optional(draw_pace(choice == 1));
 }
 
-void stall_generator::interleave(const std::string& node, const place_table& table, stall_pace pace,
-                                 schedule& draft, const std::optional<chosen_visit>& first_visit) {
+stall_odds stall_generator::interleave(const place_table& table, stall_pace pace, schedule& draft) {
     const auto& sizes = plan_.sizes.at(static_cast<std::size_t>(fault_kind::stall));
     const std::size_t allowed =
         std::min<std::size_t>(plan_.most_of(fault_kind::stall), odds::stalls_max);
@@ -288,25 +295,30 @@ void stall_generator::interleave(const std::string& node, const place_table& tab
         limits.length = gen::pick(sizes);
         limits.delay_max = *limits.length * limits.stalls_max;
     }
-    drawn_stalls draw{node, draw_interleaving(table, pace, limits)};
-    draw.odds.first_visit = first_visit;
-    if (first_visit) draw.odds.functions.push_back(first_visit->place);
-    if (!first_visit && draw.odds.stalls_max > 1) {
-        const std::size_t others = draft.deviations.size();
-        add_at_exit(table, draw.odds.length_max, draft);
-        if (draft.deviations.size() != others) {
-            --draw.odds.stalls_max;
-            bound_delay(draft, others, limits.delay_max / 2);
-            draw.odds.delay_max -= std::min(delay_of(draft) - delay_of(base_), limits.delay_max);
-        }
+    stall_odds draw = draw_interleaving(table, pace, limits);
+    const std::size_t others = draft.deviations.size();
+    if (stalls == 0 && draw.stalls_max > 1) add_at_exit(table, draw.length_max, draft);
+    if (draft.deviations.size() != others) {
+        --draw.stalls_max;
+        bound_delay(draft, others, limits.delay_max / 2);
+        draw.delay_max -= std::min(delay_of(draft) - delay_of(base_), limits.delay_max);
     }
-    draft.application.parameters[std::string(drawn_stalls_parameter)] = to_text(draw);
+    return draw;
 }
 
+/// The race is often in the new code itself, which is a small part of all visits.
 void stall_generator::continue_rare_order(schedule& draft) {
     const rare_orders::order& order = rare_orders_.take_turn();
     draft = order.schedule;
-    interleave(order.node, tables_for(draft).at(order.node), order.pace, draft, order.visit);
+    const bool stays_in_new_code = *gen::coin();
+    place_table new_code;
+    for (const place_visits& each : order.new_places) new_code.add(each);
+    stall_odds draw = interleave(stays_in_new_code ? new_code : tables_for(draft).at(order.node),
+                                 order.pace, draft);
+    if (stays_in_new_code) draw.own_kibibytes = 0;
+    draw.first_visit = order.visit;
+    draw.functions.push_back(order.visit.place);
+    set_odds({order.node, std::move(draw)}, draft);
 }
 
 /// One stall has all the delay of its trial, so it outlasts all that such a delay can.
@@ -351,15 +363,16 @@ void stall_generator::add_stalls(schedule& draft, bool keeps_world) {
         draft = canonical(std::move(draft));
         return;
     }
-    // The sweep begins with the test's own exchanges, and continues with those of the runtime.
-    const bool has_swept = is_small_program(table) && trials_ > odds::small_test_trials;
+    // By then, the sweep has passed the test's own exchanges, and is at those of the runtime.
+    const bool has_swept = is_small_program(table) && trials_ > 2 * odds::small_test_trials;
     if (!sweep_.empty() && *gen::seldom() && (!has_swept || *gen::seldom())) {
         add_at_exchange(draft);
         bound_delay(draft, others, draw_delay_max());
         draft = canonical(std::move(draft));
         return;
     }
-    if (const auto pace = draw_pace_for(table)) return interleave(node, table, *pace, draft);
+    if (const auto pace = draw_pace_for(table))
+        return set_odds({node, interleave(table, *pace, draft)}, draft);
     add_in_table(table, draft);
     add_at_exit(table, delay_of(draft), draft);
     bound_stalls(draft, others);

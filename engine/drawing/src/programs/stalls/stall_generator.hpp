@@ -58,14 +58,14 @@ class stall_generator {
     [[nodiscard]] const node_tables::value_type& draw_node(const node_tables&);
     [[nodiscard]] bool shares_start() const;
     [[nodiscard]] node_tables& tables_for(const schedule&);
-    /// Returns the first place in the program's own code that is new, or null.
-    const place_visits* learn_places(const schedule&, const trial_report&);
+    /// Returns those that are new, without the visits of single threads.
+    [[nodiscard]] std::vector<place_visits> learn_places(const schedule&, const trial_report&);
     /// Keeps the stalls that follow `others` other deviations within the plan and the bound of
     /// their delay.
     void bound_stalls(schedule&, std::size_t others);
     void add_at_places(const place_table&, std::int64_t places_min, schedule&);
-    void interleave(const std::string& node, const place_table&, stall_pace, schedule&,
-                    const std::optional<chosen_visit>& first_visit = {});
+    /// The caller puts the result into the schedule.
+    [[nodiscard]] stall_odds interleave(const place_table&, stall_pace, schedule&);
     /// Returns nothing for a trial whose stalls are at known places.
     [[nodiscard]] std::optional<stall_pace> draw_pace_for(const place_table&) const;
     void continue_rare_order(schedule&);
