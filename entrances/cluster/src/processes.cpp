@@ -57,9 +57,9 @@ using shared_file = std::shared_ptr<const cluster_file>;
 
 // ---- nodes and commands ------------------------------------------------------------------------
 
-std::vector<std::string> missing_checks_of_command(const settings& parameters) {
+std::vector<std::string> missing_checks_in(const cluster_file& file, const settings& parameters) {
     return engine::missing_checks_of_own(
-        command_words(parameters.value("command")).value().front(),
+        file.layout(parameters)->hosts.front().program.command.front(),
         parameters.is(directory_parameter, "none") ? "." : parameters.value(directory_parameter));
 }
 
@@ -516,7 +516,8 @@ result<application> load_file(application_file source) {
 }  // namespace detail
 
 application single_program() {
-    application app = detail::runnable_cluster(detail::cluster_file::of_one_program());
+    const auto file = detail::cluster_file::of_one_program();
+    application app = detail::runnable_cluster(file);
     app.name = "program";
     app.about = "one unchanged program that exits with 0 when it passes, such as a test";
     app.nodes_most = 1;
@@ -524,7 +525,9 @@ application single_program() {
     app.commands.clear();
     app.file_parameter.clear();
     app.translate = nullptr;
-    app.missing_checks = detail::missing_checks_of_command;
+    app.missing_checks = [file](const settings& it) {
+        return detail::missing_checks_in(*file, it);
+    };
     std::erase_if(app.parameters, [](const parameter& it) {
         return it.name == "cluster" || it.name == detail::disk_exits_parameter ||
                std::ranges::count(detail::setup_parameters(), it.name, &parameter::name) != 0;

@@ -198,7 +198,7 @@ class DrawnStalls(ThreadCase):
         self.assertEqual(report["first_inconclusive"]["reason"]["kind"], "client does not exit")
 
     def test_a_green_result_names_the_race_detector_unless_it_has_one(self):
-        search = "explore", "--seed=1", "--trials=5", "--", "./test"
+        search = "explore", "--seed=1", "--trials=5", "--env=MODE=a", "--", "./test"
         source = "void* rest(void* it) { return it; } int main(void) { together(rest, rest); }"
         self.build(source)
         self.assertIn("(-fsanitize=thread)", self.text(*search))

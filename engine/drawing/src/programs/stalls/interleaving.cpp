@@ -76,11 +76,12 @@ std::vector<reached_function> draw_functions(const place_table& table) {
     std::vector<reached_function> functions = draw_candidates(table);
     if (std::ssize(functions) <= functions_max) return functions;
     gen::shuffle(functions);
-    const auto others = std::ranges::stable_partition(functions, &reached_function::synchronises);
+    const auto others = std::stable_partition(functions.begin(), functions.end(),
+                                              [](const auto& it) { return it.synchronises; });
     const std::ptrdiff_t synchronising =
-        std::max(functions_max / 2, functions_max - std::ssize(others));
-    if (others.begin() - functions.begin() > synchronising)
-        functions.erase(functions.begin() + synchronising, others.begin());
+        std::max(functions_max / 2, functions_max - (functions.end() - others));
+    if (others - functions.begin() > synchronising)
+        functions.erase(functions.begin() + synchronising, others);
     functions.resize(functions_max);
     return functions;
 }
