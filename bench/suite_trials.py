@@ -1,4 +1,4 @@
-"""What a trial of `partita test` costs, next to a repetition within one process on Linux."""
+"""What a trial of `partita test` costs, next to a repetition and a new process on Linux."""
 
 import argparse
 import json
@@ -43,6 +43,15 @@ def seconds_on_linux(command: list[str]) -> float:
     return (processor_seconds() - start) / REPETITIONS
 
 
+def seconds_of_a_process(command: list[str]) -> float:
+    """Starts it again and again for about a second."""
+    start, count = processor_seconds(), 0
+    while processor_seconds() - start < 1:
+        subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
+        count += 1
+    return (processor_seconds() - start) / count
+
+
 def seconds_of_a_trial(partita: Path, command: list[str], seed: int) -> float:
     """Includes its share of the listing, the first run and the surveys."""
     start = processor_seconds()
@@ -62,12 +71,13 @@ def main() -> None:
         subprocess.run(["go", "test", "-vet=off", "-c", GO_PACKAGE], check=True,
                        env=os.environ | {"GO111MODULE": "off", "GOPATH": "/usr/share/gocode"})
         for name, (command, repeats) in COMMANDS.items():
-            rounds = [(seconds_on_linux(command + repeats),
+            rounds = [(seconds_on_linux(command + repeats), seconds_of_a_process(command),
                        seconds_of_a_trial(partita, command, seed))
                       for seed in range(1, ROUNDS + 1)]
-            linux, trial = (statistics.median(it) for it in zip(*rounds))
-            print(f"{name:8} Linux {linux * 1000:6.3f} ms   a trial {trial * 1000:6.1f} ms   "
-                  f"ratio {trial / linux:.0f}", flush=True)
+            linux, process, trial = (statistics.median(it) for it in zip(*rounds))
+            print(f"{name:8} a trial {trial * 1000:.1f} ms   "
+                  f"a repetition {linux * 1000:.3f} ms, ratio {trial / linux:.0f}   "
+                  f"a process {process * 1000:.2f} ms, ratio {trial / process:.2f}", flush=True)
 
 
 if __name__ == "__main__":

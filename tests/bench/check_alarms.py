@@ -11,7 +11,7 @@ sys.path.insert(0, str(ROOT / "bench/alarms"))
 import main  # noqa: E402
 from searches import Failure, Result  # noqa: E402
 
-KNOWN = "glib/cond/thread/cond/wait-until"
+KNOWN = "patterns/death.by_abort"
 
 
 def exit_code(violations):
@@ -29,7 +29,7 @@ def exit_code(violations):
 
 class Rules(unittest.TestCase):
     def test_a_known_alarm_gets_all_trials(self):
-        self.assertEqual(exit_code({KNOWN: "locked mutex"}), 0)
+        self.assertEqual(exit_code({KNOWN: "children: child crashed"}), 0)
 
     def test_a_known_alarm_must_appear(self):
         self.assertEqual(exit_code({}), 1)
