@@ -59,7 +59,7 @@ using shared_file = std::shared_ptr<const cluster_file>;
 
 std::vector<std::string> missing_checks_in(const cluster_file& file, const settings& parameters) {
     return engine::missing_checks_of_own(
-        file.layout(parameters)->hosts.front().program.command.front(),
+        file.layout(parameters)->hosts.front().program.command,
         parameters.is(directory_parameter, "none") ? "." : parameters.value(directory_parameter));
 }
 

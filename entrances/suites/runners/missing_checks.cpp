@@ -1,5 +1,6 @@
 #include <entrances/suites/runners/missing_checks.hpp>
 
+#include <algorithm>
 #include <optional>
 #include <system_error>
 
@@ -36,8 +37,13 @@ std::vector<std::string> missing_checks_of(const std::string& file) {
     return lines;
 }
 
-std::vector<std::string> missing_checks_of_own(const std::filesystem::path& program,
+std::vector<std::string> missing_checks_of_own(const std::vector<std::string>& command,
                                                const std::filesystem::path& directory) {
+    const auto word = std::ranges::find_if(command, [](const std::string& it) {
+        return it != "env" && it.find('=') == std::string::npos;
+    });
+    if (word == command.end()) return {};
+    const std::filesystem::path program = *word;
     std::error_code ignored;  // the path is then empty
     const std::filesystem::path file = std::filesystem::relative(directory / program, ignored);
     if (!program.has_parent_path() || file.empty() ||

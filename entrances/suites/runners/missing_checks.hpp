@@ -12,6 +12,6 @@ namespace partita::engine {
 /// The same for a command that starts in this directory. Empty for a program of the computer, which
 /// the user does not build.
 [[nodiscard]] std::vector<std::string> missing_checks_of_own(
-    const std::filesystem::path& program, const std::filesystem::path& directory);
+    const std::vector<std::string>& command, const std::filesystem::path& directory);
 
 }  // namespace partita::engine
