@@ -176,7 +176,7 @@ class Mounts(ImageCase):
 
 
 STORE = """set -e; if test -e /data/done; then test -s /data/value || exit 3; fi
-sleep 35; echo 1 > /data/value; {sync}touch /data/done; sync /data
+sleep 35; if ! test -e /data/done; then echo 1 > /data/value; {sync}touch /data/done; fi; sync /data
 """ + IDLE
 RACE = """#include <pthread.h>
 #include <assert.h>
