@@ -271,9 +271,12 @@ class random_search {
         const auto [trial, drawn] = *std::exchange(unchecked_, std::nullopt);
         report->tally.places = drawn.tally.places;
         report->drawn_stalls = drawn.drawn_stalls;
-        if (drawn.verdict == verdict::violated && report->verdict == verdict::holds)
-            outcome_.add_inconclusive(trial.with_odds.value(), as_unrepeated(drawn));
+        const std::uint64_t inconclusive = outcome_.inconclusive;
         take_report(trial, *report);
+        // An excuse of the second run does not cover the failure of the first.
+        if (drawn.verdict == verdict::violated && report->verdict != verdict::violated &&
+            outcome_.inconclusive == inconclusive)
+            outcome_.add_inconclusive(trial.with_odds.value(), as_unrepeated(drawn));
         is_over_ = is_over_ || (options_.is_over && options_.is_over());
     }
 

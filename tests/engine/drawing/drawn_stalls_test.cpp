@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -15,6 +16,7 @@
 #include <partita/partita.hpp>
 #include <partita/schedules/runner.hpp>
 #include <partita/trials/explore.hpp>
+#include <partita/trials/violation_kinds.hpp>
 #include <programs/stalls/interleaving.hpp>
 #include <programs/stalls/rare_orders.hpp>
 
@@ -104,7 +106,9 @@ TEST(rare_orders, repeat_the_stalls_before_a_new_place_until_it_is_no_longer_rar
 }
 
 /// Each trial that draws its stalls has one, at a place that the survey has not reached.
-explore_outcome search_with(const std::function<bool(const schedule&)>& fails) {
+/// If it does not fail with that stall by name, it can have the `obstacle`.
+explore_outcome search_with(const std::function<bool(const schedule&)>& fails,
+                            const std::optional<violation>& obstacle = {}) {
     application app = with_programs(define_application("program"));
     app.runs_programs = true;
     function_runner runner([&](const trial_request& request) {
@@ -116,6 +120,9 @@ explore_outcome search_with(const std::function<bool(const schedule&)>& fails) {
         if (fails(*request.base)) {
             report.verdict = verdict::violated;
             report.violation = violation{"exits", "program failed", "it aborts"};
+        } else if (obstacle && request.base->deviations == std::vector{stall_at("take+0x0")}) {
+            report.verdict = verdict::inconclusive;
+            report.violation = obstacle;
         }
         return report;
     });
@@ -140,6 +147,14 @@ TEST(drawn_stalls, a_failure_that_does_not_repeat_with_their_names_is_inconclusi
     const auto& [input, report] = outcome.first_inconclusive.value();
     EXPECT_TRUE(draws_stalls(input));
     EXPECT_EQ(report.violation.value().kind, "failure did not repeat");
+}
+
+TEST(drawn_stalls, an_excuse_of_their_second_run_does_not_hide_a_failure) {
+    const explore_outcome outcome =
+        search_with(draws_stalls, bound_violation(std::string(no_success_kind), ""));
+    EXPECT_GT(outcome.without_success, 0);
+    EXPECT_EQ(outcome.first_inconclusive.value().second.violation.value().kind,
+              "failure did not repeat");
 }
 
 }  // namespace partita::drawn_stalls_test
