@@ -193,7 +193,7 @@ bool is_sanitizer_finding(const trial_report& report) {
            report.violation->failure->defect == program_defect::sanitizer;
 }
 
-/// A sanitizer takes a hundred times as long for the names in its report as for a small test, and
+/// A sanitizer takes much longer for the names in its report than for a small test, and
 /// most trials of a shrink fail. Without names, two findings of one sort look alike. So this
 /// returns nothing unless its result has the original failure once the names are back.
 std::optional<reduced_failure> reduced_without_symbols(const application& app,

@@ -141,6 +141,10 @@ inline constexpr std::int64_t timed_visits_min = 4;
 inline constexpr std::int64_t timed_visits_max = 48;
 /// A small test that fails by chance, or after one long stall, mostly does so within these trials.
 inline constexpr std::int64_t small_test_trials = 64;
+/// By then, its sweep has passed the test's own exchanges, and is at those of the runtime.
+inline constexpr std::int64_t small_sweep_trials = 2 * small_test_trials;
+/// If several processors have shown places, few races need the paths that a runtime has for one.
+inline constexpr std::int64_t trials_per_single_processor = 8;
 
 // The sweeps and the pool.
 

@@ -179,7 +179,7 @@ void stall_generator::vary_world(schedule& draft, bool keeps_world) {
     if (keeps_world && fault_count(draft) != 0) return;
     if (varies_processors_) {
         parameters.erase(std::string(processors_parameter));
-        if (!tables_.back().empty() && !*gen::one_in(8))
+        if (!tables_.back().empty() && !*gen::one_in(odds::trials_per_single_processor))
             parameters.emplace(processors_parameter, several_processors);
     }
     if (keeps_world || *gen::seldom()) return;
@@ -363,8 +363,7 @@ void stall_generator::add_stalls(schedule& draft, bool keeps_world) {
         draft = canonical(std::move(draft));
         return;
     }
-    // By then, the sweep has passed the test's own exchanges, and is at those of the runtime.
-    const bool has_swept = is_small_program(table) && trials_ > 2 * odds::small_test_trials;
+    const bool has_swept = is_small_program(table) && trials_ > odds::small_sweep_trials;
     if (!sweep_.empty() && *gen::seldom() && (!has_swept || *gen::seldom())) {
         add_at_exchange(draft);
         bound_delay(draft, others, draw_delay_max());
