@@ -11,15 +11,15 @@ const titlesOf = (task) =>
 const testsIn = (task) => (task.type === "suite" ? task.tasks.flatMap(testsIn) : [task]);
 
 /**
- * A file must run only in the projects whose patterns match it. Vitest finds other files, such as
- * those for coverage, by the same function.
+ * A file must run only in the projects whose patterns match it. Early versions return only a list.
  * @param {any} project
  */
 function selectFiles(project) {
-    const glob = project.globFiles;
-    project.globFiles = async (/** @type {any[]} */...words) => {
+    const glob = project.globTestFiles;
+    project.globTestFiles = async (/** @type {any[]} */...words) => {
         const files = await glob.apply(project, words);
-        return words[0] === project.config.include ? files.filter(protocol.isFileSelected) : files;
+        if (Array.isArray(files)) return files.filter(protocol.isFileSelected);
+        return {...files, testFiles: files.testFiles.filter(protocol.isFileSelected)};
     };
 }
 
