@@ -341,7 +341,7 @@ unit_outcome run_unit(const unit_context& unit, const suite_search& suite) {
         for (const test_failure& each : findings.failures) {
             facts.add(facts_of(each));
             holds_on_base = holds_on_base || each.holds_on_base;
-            if (each.status <= test_status::flaky) {
+            if (fails_run(each.status)) {
                 ++result.unit.failing;
                 result.found.push_back(undated(search.counterexample_for(each, seed)));
                 continue;

@@ -25,7 +25,8 @@ std::string identity_of(const suite_arguments& args) {
            as_json(std::vector<std::string>{options.plan.kinds.value_or(""),
                                             options.delay_max.value_or(""), args.corpus}) +
            as_json(std::vector<std::uint64_t>{args.seed.has_value(), args.seed.value_or(0),
-                                              args.runs_once, args.no_save, args.skips_known}) +
+                                              args.runs_once, args.no_save, args.skips_known,
+                                              options.allows_leaks}) +
            (args.base_directory ? stamp_of(*args.base_directory) : "");
 }
 

@@ -62,6 +62,8 @@ void declare(declaration& command, suite_options& options) {
         {"--kinds", "LIST", "Faults allowed, as for explore (default: those of a busy machine)"},
         options.plan.kinds);
     declare_delay_max(command, options.delay_max);
+    command.toggle("--allow-leaks", "Pass tests of Go that leave goroutines blocked permanently",
+                   options.allows_leaks);
 }
 
 std::vector<std::string> with_suite_command(std::vector<std::string> words) {
@@ -80,7 +82,8 @@ suite_context context_of(const session& invocation, const suite_options& options
                     return subject_of_test(invocation, test, options, defaults);
                 },
             .plan_of = [&](const subject& it) { return random_plan_of(options.plan, it); },
-            .has_named_kinds = options.plan.kinds.has_value()};
+            .has_named_kinds = options.plan.kinds.has_value(),
+            .allows_leaks = options.allows_leaks};
 }
 
 void check_suite_options(const session& invocation, const suite_options& options) {

@@ -18,6 +18,7 @@ struct suite_options : suite_source {
     std::vector<std::string> set;
     plan_options plan;
     std::optional<std::string> delay_max;
+    bool allows_leaks = false;
     /// See today_parameter. Empty in a campaign, whose shards must agree on any day.
     std::string today{};
 };

@@ -30,7 +30,7 @@ void write_worst_page(const session& invocation, const suite_arguments& args,
                       const suite_results& results) {
     const std::vector<test_record>& records = results.progress.records;
     const auto worst = std::ranges::min_element(records, {}, &test_record::status);
-    if (worst->status() > test_status::flaky || interruptions::came() != 0)
+    if (!fails_run(worst->status()) || interruptions::came() != 0)
         return complain(args.html.value() + ": not written: no test has failed");
     const listed_test& test =
         results.suite.tests.at(static_cast<std::size_t>(worst - records.begin()));

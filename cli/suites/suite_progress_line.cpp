@@ -37,7 +37,7 @@ suite_counts counts_of(const suite_results& results, duration time) {
         ++counts.tests;
         counts.tests_run += each.has_run ? 1 : 0;
         counts.tests_searched += each.time() != each.first_time ? 1 : 0;
-        counts.failing += each.status() <= test_status::flaky ? 1 : 0;
+        counts.failing += fails_run(each.status()) ? 1 : 0;
     }
     return counts;
 }
@@ -83,7 +83,7 @@ void suite_progress_line::show(const suite_results& results, duration time) {
 }
 
 void suite_progress_line::note(const listed_test& test, const test_record& record) {
-    if (as_json_ || time_ < quiet_time || record.status() > test_status::flaky ||
+    if (as_json_ || time_ < quiet_time || !fails_run(record.status()) ||
         !named_.insert(test.name).second)
         return;
     erase();

@@ -115,6 +115,12 @@ bool is_exhausted(const listed_test& test, const test_record& record) {
            (!test.is_body_guessed || record.effort(search_kind::without_body).is_exhausted);
 }
 
+/// A leak that has a row was not excused after all.
+excuse_counts without_leaks(excuse_counts excuses) {
+    std::erase_if(excuses.entries, [](const auto& it) { return it.id == excuse::goroutine_leak; });
+    return excuses;
+}
+
 /// In the order of the list.
 std::vector<test_row> rows_of(const suite_report& report) {
     std::vector<test_row> rows;
@@ -128,7 +134,9 @@ std::vector<test_row> rows_of(const suite_report& report) {
                      .trials = record.trials,
                      .seconds = std::chrono::duration<double>(record.time()).count(),
                      .exhausted = is_exhausted(test, record),
-                     .excuses = with_documents(report.invocation, record.excuses),
+                     .excuses = with_documents(
+                         report.invocation,
+                         record.has_leak() ? without_leaks(record.excuses) : record.excuses),
                      .directory = test.directory};
         for (const excused_trials& each : record.excuses.entries) {
             if (each.id == excuse::goroutine_leak) row.leaked_lines = each.subjects;
@@ -143,7 +151,7 @@ std::vector<test_row> rows_of(const suite_report& report) {
                 if (own == rows.end()) {
                     own = rows.insert(own, row);
                     own->name = name;
-                    if (each.found.status != test_status::leaking) own->status = each.found.status;
+                    own->status = each.found.status;
                 }
                 own->failures.push_back(row_of_failure(report, test, each));
             }
@@ -170,7 +178,8 @@ PARTITA_PARTIAL_MESSAGE(suite_totals, trials, inconclusive, fixed, stale, not_tr
 excuse_counts excuses_of(const suite_results& results) {
     excuse_counts sum;
     for (const test_record& each : results.progress.records) sum.add(each.excuses);
-    return sum;
+    const bool has_leak = std::ranges::any_of(results.progress.records, &test_record::has_leak);
+    return has_leak ? without_leaks(std::move(sum)) : sum;
 }
 
 /// Each once, with the tests whose searches had it.
@@ -196,8 +205,7 @@ std::set<std::string> missing_checks_in(const suite_results& results) {
         const listed_test& test = results.suite.tests[index];
         const test_record& record = results.progress.records[index];
         // An interpreter may start tools of other languages, which are not under test.
-        if ((record.status() != test_status::stable && record.status() != test_status::leaking &&
-             record.status() != test_status::sensitive) ||
+        if ((record.status() != test_status::stable && record.status() != test_status::sensitive) ||
             test.read_report == suites::read_plugin_report)
             continue;
         for (const auto& [path, stamp] : record.stamps) files.insert("./" + path);
@@ -473,11 +481,10 @@ std::string suite_report::as_junit() const {
         if (!row.failures.empty()) entry.message += ": " + row.failures.front().because;
         for (const failure_row& each : row.failures)
             entry.details += status_text(*this, each.status) + ":\n" + failure_text(each);
-        if (row.status <= test_status::flaky) {
+        if (fails_run(row.status)) {
             entry.outcome = junit_case::result::failed;
         } else if (row.status != test_status::stable && row.status != test_status::sensitive &&
-                   row.status != test_status::order_dependent &&
-                   row.status != test_status::leaking) {
+                   row.status != test_status::order_dependent) {
             entry.outcome = junit_case::result::skipped;
         }
     }

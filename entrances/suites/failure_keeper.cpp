@@ -45,7 +45,7 @@ kept_failure failure_keeper::keep(test_failure found, const test_search& search,
     const test_failure& own = result.found;
     if (own.schedule.application.name.empty()) return result;
     try {
-        if (saves_ && own.status <= test_status::flaky) {
+        if (saves_ && fails_run(own.status)) {
             // Its trial forks, so the corpus is opened after it.
             const auto entry = own.stored_id.empty()
                                    ? std::optional(search.counterexample_for(own, seed))

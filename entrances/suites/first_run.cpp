@@ -16,8 +16,7 @@ bool fails_always(const test_findings& findings) {
 
 /// The runner does not see a leak, so its report of other runs says nothing about that.
 bool only_leaks(const test_findings& findings) {
-    return has_kind(findings.failures.front().report, violation_kind::deadlock) &&
-           !findings.reported.passed.empty() && findings.reported.failed.empty();
+    return has_kind(findings.failures.front().report, violation_kind::goroutine_leak);
 }
 
 /// A test that passes if its runner may repeat it is flaky. Requires: fails_always().

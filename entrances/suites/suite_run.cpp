@@ -337,7 +337,8 @@ class suite_run final : private round_tasks {
         for (std::size_t index = 0; index < tests_.size(); ++index) {
             const auto whole = wholes_.find(tests_[index].group.get());
             if (whole == wholes_.end() || whole->second == index ||
-                records_[index].status() > test_status::unsupported)
+                records_[index].status() > test_status::unsupported ||
+                records_[index].status() == test_status::leaking)
                 continue;
             std::erase_if(records_[whole->second].failures, [](const kept_failure& it) {
                 return it.found.status == test_status::unsupported;
@@ -357,8 +358,8 @@ class suite_run final : private round_tasks {
         for (std::size_t index = 0; index < tests_.size(); ++index) {
             const test_status status = records_[index].status();
             if (tests_[index].group == whole.group &&
-                (status <= test_status::unsupported || status == test_status::order_dependent ||
-                 status == test_status::skipped))
+                ((status <= test_status::unsupported && status != test_status::leaking) ||
+                 status == test_status::order_dependent || status == test_status::skipped))
                 excluded.insert(tests_[index].member_name);
         }
         if (turn.kind == search_kind::orders) {
@@ -395,10 +396,7 @@ class suite_run final : private round_tasks {
             .traits = record.traits,
             .ignores_body = turn.kind == search_kind::without_body,
             .is_first = is_first,
-            .lists_leak = !test.is_whole_group &&
-                          std::ranges::none_of(record.failures, [](const kept_failure& it) {
-                              return it.found.status == test_status::leaking;
-                          })};
+            .lists_leak = !test.is_whole_group && !record.has_leak()};
         if (test.is_whole_group) return keep(search_group(turn, limits, isolation), turn.test);
         const listed_test form = searched_form_of(test, record.traits, tests_, context_);
         return keep(search_of(form, isolation).search(limits), turn.test);

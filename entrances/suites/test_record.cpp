@@ -17,20 +17,24 @@ bool has_same_cause(const test_failure& one, const test_failure& other) {
 }  // namespace
 
 test_status test_record::status() const {
-    if (!failures.empty() && failures.front().found.status != test_status::leaking)
-        return failures.front().found.status;
+    if (!failures.empty()) return failures.front().found.status;
     if (!has_run) return test_status::not_run;
     if (is_skipped) return test_status::skipped;
     const bool was_searched =
         !kinds.empty() || std::ranges::any_of(efforts, &search_effort::is_saturated);
     if (needs_search && !was_searched) return test_status::not_searched;
-    return failures.empty() ? test_status::stable : test_status::leaking;
+    return test_status::stable;
 }
 
 duration test_record::time() const {
     duration sum = first_time;
     for (const search_effort& each : efforts) sum += each.time;
     return sum;
+}
+
+bool test_record::has_leak() const {
+    return std::ranges::any_of(
+        failures, [](const kept_failure& it) { return it.found.status == test_status::leaking; });
 }
 
 bool test_record::is_fixed() const {
@@ -68,9 +72,8 @@ void test_record::count(const test_findings& findings) {
 bool test_record::is_news(const test_failure& found) const {
     return std::ranges::none_of(failures, [&](const kept_failure& it) {
         // The corpus needs no second counterexample for a shorter delay.
-        const bool is_as_good =
-            (it.found.status <= test_status::flaky && it.found.status <= found.status) ||
-            rank_of(it.found) <= rank_of(found);
+        const bool is_as_good = (fails_run(it.found.status) && it.found.status <= found.status) ||
+                                rank_of(it.found) <= rank_of(found);
         return is_as_good && has_same_cause(it.found, found);
     });
 }

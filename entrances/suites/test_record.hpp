@@ -61,6 +61,7 @@ struct test_record {
     [[nodiscard]] const search_effort& effort(search_kind kind) const {
         return efforts.at(static_cast<std::size_t>(kind));
     }
+    [[nodiscard]] bool has_leak() const;
     /// Whether a stored failure no longer occurs, in its replay or with any other delay.
     [[nodiscard]] bool is_fixed() const;
     /// What it means for the verdict of the suite.

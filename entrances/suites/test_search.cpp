@@ -22,8 +22,8 @@
 
 std::string_view partita::to_text(test_status status) {
     constexpr auto names = std::to_array<std::string_view>(
-        {"always failing", "flaky", "not supported", "sensitive to time", "depends on order",
-         "leaks goroutines", "not run", "not searched", "stable", "skipped"});
+        {"always failing", "flaky", "leaks goroutines", "not supported", "sensitive to time",
+         "depends on order", "not run", "not searched", "stable", "skipped"});
     return names.at(static_cast<std::size_t>(status));
 }
 
@@ -73,6 +73,10 @@ std::optional<test_failure> obstacle_in(const subject& target, const exploration
     return failure_with(test_status::unsupported, input, report);
 }
 
+bool is_leak(const counterexample& entry) {
+    return kind_of(entry.violation) == violation_kind::goroutine_leak;
+}
+
 bool has_used_all_places(const explore_outcome& outcome) {
     // By then the delay has reached its highest step.
     constexpr std::uint64_t trials_min = 200;
@@ -104,9 +108,8 @@ test_failure unsupported(const schedule& input, const std::string& reason) {
 }
 
 search_facts facts_of(const test_failure& found) {
-    search_facts facts{
-        .failures = found.status <= test_status::flaky || found.holds_on_base ? 1U : 0U,
-        .is_nondeterministic = found.is_nondeterministic};
+    search_facts facts{.failures = fails_run(found.status) || found.holds_on_base ? 1U : 0U,
+                       .is_nondeterministic = found.is_nondeterministic};
     if (found.status == test_status::unsupported) facts.lack = found.report.violation;
     return facts;
 }
@@ -118,14 +121,14 @@ test_search::test_search(const suite_context& context, const listed_test& test,
 /// A test may have moved to another program since, and the user may judge it by other rules.
 std::vector<stored_schedule> test_search::present_entries(const subject& target) const {
     const std::vector<std::string_view> rules{directory_parameter, bound_parameter,
-                                              partita::detail::delay_max_parameter,
-                                              no_excuse_parameter};
+                                              partita::detail::delay_max_parameter};
     const auto& present = target.base.application.parameters;
     std::vector<stored_schedule> entries;
     for (const counterexample& each : stored_) {
         schedule input = each.schedule;
         const std::optional<test_company> company = company_in(input);
         std::vector<std::string_view> replaced = rules;
+        if (!is_leak(each)) replaced.push_back(no_excuse_parameter);
         if (!company || !company->is_in_trial())
             replaced.insert(replaced.end(), {"command", selection_parameter});
         for (const std::string_view name : replaced) {
@@ -262,26 +265,33 @@ test_findings test_search::run_once(bool tries_other_seeds) const {
 void test_search::add_leak(const subject& target, test_findings& findings) const {
     const std::vector<excused_trials>& entries = findings.excuses.entries;
     const auto leak = std::ranges::find(entries, excuse::goroutine_leak, &excused_trials::id);
-    if (leak == entries.end()) return;
+    if (leak == entries.end() || context_.allows_leaks) return;
     schedule strict = leak->example;
     strict.application.parameters[std::string(no_excuse_parameter)] = to_text(leak->id);
+    std::optional<test_failure> found;
     try {
-        process_runner trials(target.app, {}, isolation_);
         const outcome first = run_warm(target.app, strict, isolation_);
-        if (!has_kind(first, violation_kind::deadlock)) return;
+        if (!has_kind(first, violation_kind::goroutine_leak) ||
+            count_if_known(strict, first, findings.excuses))
+            return;
+        found = failure_with(test_status::leaking, strict, first);
+        process_runner trials(target.app, {}, isolation_);
         const shrink_outcome least = with_least_delay(strict, first, trials);
-        findings.failures.push_back(
-            failure_with(test_status::leaking, least.smallest, least.report));
-        findings.failures.back().delay_min = delay_of(least.smallest);
+        found = failure_with(test_status::leaking, least.smallest, least.report);
     } catch (const interrupted&) {
-        // The excuse still names it.
+        // It counts without being shrunk, or else the excuse names it.
     }
+    if (!found) return;
+    found->delay_min = delay_of(found->schedule);
+    findings.failures.push_back(std::move(*found));
 }
 
 /// A fix may leave a timeout that the stored stalls are long enough to miss.
 test_failure test_search::measured_again(const subject& target,
                                          const replay_outcome& outcome) const {
-    test_failure again = failure_with(test_status::flaky, outcome.replayed, outcome.report);
+    const bool is_leaking = has_kind(outcome.report, violation_kind::goroutine_leak);
+    test_failure again = failure_with(is_leaking ? test_status::leaking : test_status::flaky,
+                                      outcome.replayed, outcome.report);
     again.delay_min = delay_of(outcome.replayed);
     process_runner trials(target.app, {}, isolation_);
     delay_screen screen(target.app, target.base, traced_in_worker(target.app, isolation_));
@@ -309,6 +319,7 @@ void test_search::replay(test_findings& findings) const {
     const std::vector<stored_schedule> entries = present_entries(target);
     for (std::size_t index = 0; index < entries.size(); ++index) {
         const counterexample& each = stored_[index];
+        if (context_.allows_leaks && is_leak(each)) continue;
         const replayed result =
             replay_stored(context_.systems, entries[index], isolation_, neighbours_max);
         findings.excuses.add(result.excuses);
@@ -334,7 +345,7 @@ void test_search::replay(test_findings& findings) const {
         test_failure& again = findings.failures.emplace_back(measured_again(target, outcome));
         if (again.status == test_status::sensitive)
             findings.excuses.grant(excuse::sensitive_to_time, again.schedule);
-        if (again.status == test_status::flaky && !result.fails_differently &&
+        if (fails_run(again.status) && !result.fails_differently &&
             outcome.replayed == each.schedule)
             again.stored_id = each.id;
     }

@@ -23,10 +23,10 @@ namespace partita {
 enum class test_status : std::uint8_t {
     failing,
     flaky,
+    leaking,
     unsupported,
     sensitive,
     order_dependent,
-    leaking,
     not_run,
     not_searched,
     stable,
@@ -34,6 +34,10 @@ enum class test_status : std::uint8_t {
 };
 /// `always failing`, `sensitive to time`.
 [[nodiscard]] std::string_view to_text(test_status);
+/// Whether a test with this status fails the run. Its failure is then saved.
+[[nodiscard]] constexpr bool fails_run(test_status status) {
+    return status <= test_status::leaking;
+}
 
 }  // namespace partita
 
@@ -105,7 +109,7 @@ struct test_search_limits {
     test_traits traits{};
     bool ignores_body = false;  ///< see listed_test::is_body_guessed
     bool is_first = true;       ///< only the first search of a test runs its first trial twice
-    bool lists_leak = false;    ///< as a failure; otherwise it is only an excuse
+    bool lists_leak = true;     ///< false if the test has such a row already
 };
 
 /// A trial without faults.
@@ -136,12 +140,13 @@ class test_search {
     /// Requires: run_once() has found no failure.
     [[nodiscard]] test_findings search(const test_search_limits&) const;
 
-    /// For the corpus. Runs the trial again. Requires: it is flaky or always failing.
+    /// For the corpus. Runs the trial again. Requires: fails_run().
     [[nodiscard]] counterexample counterexample_for(const test_failure&, std::uint64_t seed) const;
 
    private:
     [[nodiscard]] test_failure measured_again(const subject&, const replay_outcome&) const;
-    /// Adds a row if a trial of the findings has had the excuse goroutine_leak.
+    /// Adds a failure if a trial of the findings has had the excuse goroutine_leak. The search has
+    /// granted that excuse in order to find the test's other failures too.
     void add_leak(const subject&, test_findings&) const;
 
     [[nodiscard]] std::vector<stored_schedule> present_entries(const subject&) const;

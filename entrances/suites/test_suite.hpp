@@ -22,6 +22,7 @@ struct suite_context {
     std::function<subject(const listed_test&, const std::vector<std::string>& defaults)> subject_of;
     std::function<fault_plan(const subject&)> plan_of;
     bool has_named_kinds = false;  ///< the user has chosen the faults
+    bool allows_leaks = false;     ///< of goroutines, which then are only an excuse
     std::string corpus_file{};
     bool skips_known = false;          ///< the stored failures are only counted
     const base_build* base = nullptr;  ///< the same for those that it has too

@@ -99,9 +99,10 @@ std::optional<finding> check_deadlocks(const name_map& hosts, const evidence& fa
     const auto refused = refused_excuses::parse(facts.settings.value(no_excuse_parameter)).value();
     if (deadlock || !refused.contains(excuse::goroutine_leak)) return deadlock;
     return first_finding<goroutine_leak>(facts.trace, [&](const auto& event, const auto& note) {
-        return finding{"deadlock", host_name(hosts, event.node) +
-                                       " exits with goroutines that can never continue: " +
-                                       goroutines_text(note.goroutines)};
+        return finding{std::string(goroutine_leak_kind),
+                       host_name(hosts, event.node) +
+                           " exits with goroutines that can never continue: " +
+                           goroutines_text(note.goroutines)};
     });
 }
 

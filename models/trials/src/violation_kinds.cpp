@@ -34,6 +34,7 @@ constexpr std::array violation_table{
     violation_row{"no failures", any_kind, violation_kind::broken_process},
     violation_row{"no deadlock", "deadlock", violation_kind::deadlock},
     violation_row{"deadlocks", "deadlock", violation_kind::deadlock},
+    violation_row{"deadlocks", goroutine_leak_kind, violation_kind::goroutine_leak},
     violation_row{"exits", "program failed", violation_kind::program_failed},
     violation_row{"exits", "client failed", violation_kind::client_failed},
     violation_row{"exits", "server exited", violation_kind::server_failed},

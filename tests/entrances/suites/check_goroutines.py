@@ -125,16 +125,29 @@ class Misuses(GoCase):
 
 
 class Leaks(GoCase):
-    def test_each_kind_of_wait_is_listed_and_can_fail_the_run(self):
+    def test_each_kind_of_wait_fails_the_run(self):
         self.module({name: f"go func() {{ {it} }}(); time.Sleep(time.Millisecond)"
                      for name, it in WAITS.items()})
-        tests = self.search("--", "go", "test", "-vet=off", code=0, trials=5)
+        tests = self.search("--", "go", "test", "-vet=off", code=1, trials=5)
         self.assert_lines(tests, "leaks goroutines", WAITS)
+        self.assertNotIn("goroutine-leak", [it["name"] for it in self.result["excuses"]])
         self.assert_replays(tests["TestMutex"])
         strict = "--set=no-excuse=goroutine-leak", "--", "go", "test", "-run=Receive|Send"
         tests = self.search(*strict, code=1, trials=5)
         self.assertEqual(tests.pop("*")["status"], "always failing")
         self.assert_lines(tests, "always failing", ["Receive", "Send"])
+
+    def test_a_stored_one_can_be_allowed_or_skipped_until_it_is_fixed(self):
+        body = "c := make(chan int, %d); go func() { c <- 1 }(); time.Sleep(time.Millisecond)"
+        self.module({"Send": body % 0})
+        command = "test", "--trials=5", "--", "go", "test"
+        self.assertIn("leaks goroutines: TestSend", self.text(*command, code=1))
+        self.text("regress", code=1)
+        self.assertIn("leaks goroutines: TestSend", self.text(*command, code=1))
+        for option in "--allow-leaks", "--skip-known":
+            self.assertIn("left blocked permanently", self.text("test", option, *command[1:]))
+        self.module({"Send": body % 1})
+        self.assertIn("fixed: TestSend", self.text(*command))
 
     def test_a_search_finds_one_and_spares_an_idle_worker(self):
         self.module({"Orders": "a, b := new(shelf), new(shelf); go both(a, b); go both(b, a);"
@@ -142,7 +155,7 @@ class Leaks(GoCase):
                      "Worker": "go func() { for do := range jobs { do() } }(); jobs <- func() {}"},
                     "func both(a, b *shelf) { a.lock.Lock(); b.lock.Lock();"
                     "b.lock.Unlock(); a.lock.Unlock() }", "var jobs = make(chan func())")
-        tests = self.search("--", "go", "test", code=0)
+        tests = self.search("--", "go", "test", code=1)
         self.assert_statuses(tests, {"TestOrders": "leaks goroutines", "TestWorker": "stable"})
         [failure] = tests["TestOrders"]["failures"]
         self.assertIn(f"shop.both (shop_test.go:{FIRST_LINE + 2})", failure["because"])

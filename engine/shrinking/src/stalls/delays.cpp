@@ -174,7 +174,9 @@ schedule without_unmet_stalls(schedule input, const trial_report& report) {
 }
 
 bool fails_at_any_delay(const violation& problem) {
-    if (is_one_of(kind_of(problem), violation_kind::deadlock, violation_kind::hang)) return true;
+    if (is_one_of(kind_of(problem), violation_kind::deadlock, violation_kind::hang,
+                  violation_kind::goroutine_leak))
+        return true;
     if (!problem.failure) return false;
     const program_failure& failure = *problem.failure;
     const auto is_bad_access = [](const std::string& signal) {

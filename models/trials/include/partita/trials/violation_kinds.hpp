@@ -20,6 +20,8 @@ inline constexpr std::string_view no_success_kind = "no operation of a client su
 inline constexpr std::string_view untested_store_kind = "store not tested";
 /// The kind of a trial whose tests keep failing after its faults.
 inline constexpr std::string_view failed_rerun_kind = "test does not pass again";
+/// The kind of one that exits with goroutines that can never continue.
+inline constexpr std::string_view goroutine_leak_kind = "goroutine leak";
 
 enum class violation_kind : std::uint8_t {
     other,  ///< of a property that no rule treats in its own way, such as the user's
@@ -46,6 +48,7 @@ enum class violation_kind : std::uint8_t {
     server_failed,
     no_recovery,
     unexpected_result,
+    goroutine_leak,
 };
 
 [[nodiscard]] violation_kind kind_of(const violation&);
