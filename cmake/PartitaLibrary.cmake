@@ -103,6 +103,10 @@ function(partita_set_build_options target)
     set_target_properties(${target} PROPERTIES CXX_EXTENSIONS OFF POSITION_INDEPENDENT_CODE ON)
     target_compile_features(${target} PRIVATE cxx_std_20)
     target_compile_options(${target} PRIVATE -ffp-contract=off)
+    if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+        # As on x86-64, so that bytes are compared and hashed alike.
+        target_compile_options(${target} PRIVATE -fsigned-char)
+    endif()
     # Leaves out of common headers what changes with each new fault or excuse.
     target_compile_definitions(${target} PRIVATE PARTITA_EXPLICIT_INCLUDES)
     # A quarter of a trial is short calls of the C library. This saves each of them a jump.

@@ -4,16 +4,22 @@ partita_add_library(
     processes WARM PUBLIC partita::actors partita::images
     PRIVATE Zydis::Zydis PkgConfig::libdw PkgConfig::libnghttp2 Library::http_parser
             OpenSSL::Crypto)
-if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
-    return()  # check_program() reports this
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+    set(processor processor/x86_64)
+elseif(CMAKE_SYSTEM_PROCESSOR MATCHES "^(aarch64|arm64)$")
+    set(processor processor/arm64)
+else()
+    return()  # the libraries for actors do not need this one
 endif()
+include(${processor}/settings.cmake)
 file(GLOB table_sources CONFIGURE_DEPENDS protocol/*.cpp)
-target_sources(partita_processes PRIVATE ${table_sources})
+file(GLOB processor_sources CONFIGURE_DEPENDS ${processor}/simulator/*.cpp)
+target_sources(partita_processes PRIVATE ${table_sources} ${processor_sources})
 
 # The guest kernel is an executable without a C library, embedded in this library. It is compiled
 # by commands of its own, because no flag of the project (sanitizers, hardening) may reach it.
 set(guest_flags -std=c++20 -O1 -fPIE -fno-exceptions -fno-rtti -fno-stack-protector
-                -fno-strict-aliasing -fwrapv -fcf-protection=none -fno-threadsafe-statics
+                -fno-strict-aliasing -fwrapv ${guest_processor_flags} -fno-threadsafe-statics
                 -fno-asynchronous-unwind-tables -U_FORTIFY_SOURCE
                 -fmacro-prefix-map=${CMAKE_CURRENT_SOURCE_DIR}/=)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
@@ -46,7 +52,7 @@ function(partita_add_guest_unit unit)
 endfunction()
 
 set(guest_folders protocol guest/base guest/host guest/tasks guest/files guest/tree guest/net
-                  guest/memory guest/sites guest/async guest/proc guest/calls)
+                  guest/memory guest/sites guest/async guest/proc guest/calls ${processor}/guest)
 if(CMAKE_UNITY_BUILD AND CMAKE_UNITY_BUILD_BATCH_SIZE EQUAL 0)
     partita_add_guest_unit(guest_kernel ${guest_folders})
 else()
@@ -58,19 +64,27 @@ endif()
 
 # The library that programs load to report assertions. The guest kernel contains it.
 add_custom_command(
-    OUTPUT voidstar.so DEPENDS sdk/voidstar.cpp protocol/machine_records.hpp VERBATIM
+    OUTPUT voidstar.so DEPENDS sdk/voidstar.cpp protocol/machine_records.hpp ${processor}/facts.hpp
+    VERBATIM
     COMMAND ${CMAKE_CXX_COMPILER} ${guest_flags} -fPIC -shared -nostdlib -s
             -Wl,--hash-style=both,--build-id=none ${CMAKE_CURRENT_SOURCE_DIR}/sdk/voidstar.cpp
             -o voidstar.so)
 
+add_custom_command(
+    OUTPUT planted_race DEPENDS sdk/planted_race.cpp ${processor}/facts.hpp VERBATIM
+    COMMAND ${CMAKE_CXX_COMPILER} ${guest_flags} -static -nostdlib -Wl,--entry=run_race
+            -Wl,-z,max-page-size=4096 ${CMAKE_CURRENT_SOURCE_DIR}/sdk/planted_race.cpp
+            -o planted_race)
+
 # `guest` keeps its symbols, for finding the offset of a fault.
 add_custom_command(
     OUTPUT guest_image.cpp BYPRODUCTS guest guest_image
-    DEPENDS ${guest_objects} voidstar.so embed.cmake
+    DEPENDS ${guest_objects} voidstar.so planted_race embed.cmake
     VERBATIM
     COMMAND ${CMAKE_CXX_COMPILER} ${guest_objects} -static -nostdlib
             -Wl,-Ttext-segment=0x7ff000000000,--no-relax,-z,noexecstack
-            -Wl,-b,binary,voidstar.so,-b,elf64-x86-64 -lstdc++ -o guest
+            -Wl,-z,max-page-size=4096
+            -Wl,-b,binary,voidstar.so,-b,${guest_object_format} -lstdc++ -o guest
     COMMAND ${CMAKE_STRIP} guest -o guest_image
     COMMAND ${CMAKE_COMMAND} -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake)
 target_sources(partita_processes PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/guest_image.cpp)

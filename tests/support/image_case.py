@@ -16,6 +16,8 @@ KILL = ["sleep 1", "fault kill a", "sleep 1", "fault restart a", "sleep 1"]
 POWER_LOSS = ["sleep 1", "fault crash a", "sleep 1", "fault restart a", "sleep 1"]
 IDLE = "exec sleep 100000"
 
+ARCHITECTURE = {"x86_64": "amd64", "aarch64": "arm64"}[os.uname().machine]
+
 
 def entry(name, kind=tarfile.REGTYPE, content=b"", **attributes):
     info = tarfile.TarInfo(name)
@@ -78,7 +80,7 @@ def digest(data):
     return "sha256:" + hashlib.sha256(data).hexdigest()
 
 
-def configuration(layers, created="2020-01-01T00:00:00Z", architecture="amd64", **settings):
+def configuration(layers, created="2020-01-01T00:00:00Z", architecture=ARCHITECTURE, **settings):
     return json.dumps({
         "created": created, "architecture": architecture, "os": "linux", "config": settings,
         "history": [{"created": created}] * len(layers),

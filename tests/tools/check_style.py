@@ -112,7 +112,7 @@ OUTSIDE = ("runtime/sockets/src/", "runtime/discovery/", "sim/linux/guest/",
            "sim/linux/images/", "entrances/compose/src/compose_file.cpp",
            "text/src/secret_variables.cpp", "sim/linux/src/machine/guest_process.cpp",
            "sim/linux/src/machine/launch.cpp",
-           "sim/linux/src/machine/cycle_counter.cpp",
+           "sim/linux/processor/",
            "sim/linux/src/machine/surroundings.cpp",
            "examples/threads/", "engine/workers/", "engine/replaying/", "engine/searching/",
            "entrances/crash_test/", "entrances/suites/")

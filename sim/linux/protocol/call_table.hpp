@@ -5,6 +5,8 @@
 #include <span>
 #include <string_view>
 
+#include "../processor/facts.hpp"
+
 /// The table of everything that a program can ask of the guest kernel, with its level of support.
 /// The guest kernel dispatches by it; `doctor` and the manual print it. Anything without a row is
 /// refused and is a gap.
@@ -37,6 +39,11 @@ struct table_row {
     /// A real Linux may fail in the same way, for example without a configuration option.
     bool is_optional = false;
 
+    /// On this processor.
+    [[nodiscard]] constexpr bool exists() const {
+        return family != row_family::call || processor::has_call(key);
+    }
+
     // These make a row from one of the macros below: PARTITA_CALL(mount).refused(EPERM, "...").
     [[nodiscard]] constexpr table_row partial(std::string_view missing_part) const {
         return {family, key, name, support::partial, missing_part};
@@ -59,7 +66,7 @@ constexpr std::int64_t option_key(int level, int option) {
 // Each of these is a complete row.
 #define PARTITA_ROW(family, key, name) \
     table_row { row_family::family, static_cast<std::int64_t>(key), name }
-#define PARTITA_CALL(name) PARTITA_ROW(call, __NR_##name, #name)
+#define PARTITA_CALL(name) PARTITA_ROW(call, SYS_##name, #name)
 #define PARTITA_IOCTL(name) PARTITA_ROW(ioctl, name, "ioctl " #name)
 #define PARTITA_FCNTL(name) PARTITA_ROW(fcntl, name, "fcntl " #name)
 #define PARTITA_PRCTL(name) PARTITA_ROW(prctl, name, "prctl " #name)

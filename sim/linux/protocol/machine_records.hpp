@@ -28,15 +28,18 @@ struct configure {
     std::uint32_t real_user = 0;  ///< who runs Partita; for an image, who owns the project
     std::uint8_t traces_calls = 0;
     std::uint8_t reports_limits = 0;
-    std::uint16_t is_first = 0;  ///< it sends `start_ended` when it first needs the simulator
+    std::uint8_t is_first = 0;    ///< it sends `start_ended` when it first needs the simulator
+    std::uint8_t is_patient = 0;  ///< see guest/host/machine.hpp
     std::uint32_t processors = 1;
-    std::uint32_t hang_ms = 0;            ///< of real processor time without a system call
-    std::int64_t memory_bytes_max = 0;    ///< of the node's program; 0: it is not measured
-    std::uint32_t is_debugged = 0;        ///< see debugger_records.hpp
-    std::uint8_t has_async_io = 0;        ///< native AIO and io_uring
-    std::uint8_t has_report_symbols = 0;  ///< in the reports of a sanitizer
-    std::uint8_t has_selection = 0;       ///< see selection_file
-    std::uint8_t has_work_time = 0;       ///< see guest/tasks/work_time.hpp
+    std::uint32_t hang_ms = 0;               ///< of real processor time without a system call
+    std::int64_t memory_bytes_max = 0;       ///< of the node's program; 0: it is not measured
+    std::uint16_t is_debugged = 0;           ///< see debugger_records.hpp
+    std::uint8_t has_docker_rules = 0;       ///< see guest/host/machine.hpp
+    std::uint8_t controls_instructions = 0;  ///< see guest/sites/uncontrolled.hpp
+    std::uint8_t has_async_io = 0;           ///< native AIO and io_uring
+    std::uint8_t has_report_symbols = 0;     ///< in the reports of a sanitizer
+    std::uint8_t has_selection = 0;          ///< see selection_file
+    std::uint8_t has_work_time = 0;          ///< see guest/tasks/work_time.hpp
 };
 
 /// One for each host, in the order of their numbers. Data: its name and its aliases, each followed
@@ -44,8 +47,9 @@ struct configure {
 struct add_host {
     static constexpr record_kind kind = machine_record(2);
     std::uint32_t is_self = 0;
-    std::uint32_t address = 0;   ///< IPv4
-    std::uint32_t may_move = 0;  ///< others learn its address only from the resolver
+    std::uint32_t address = 0;       ///< IPv4
+    std::uint32_t may_move = 0;      ///< others learn its address only from the resolver
+    std::uint32_t docker_names = 0;  ///< this many of its last names are only for Docker's resolver
 };
 
 struct set_seed {

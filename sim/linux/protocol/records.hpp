@@ -10,6 +10,10 @@
 /// runs at a time. A record is a header, the bytes of one struct, and optional data.
 namespace partita::protocol {
 
+inline constexpr long page_bytes = 4096;
+/// Of the guest kernel. Programs have all memory below. The real stack is above.
+inline constexpr long kernel_address = 0x7ff0'0000'0000;
+
 inline constexpr int control_descriptor = 3;  ///< a fork of a snapshot has another one
 inline constexpr std::int64_t never = INT64_MAX;
 inline constexpr std::uint32_t data_bytes_max = 1 << 20;

@@ -1,10 +1,8 @@
 #include "call_table.hpp"
 
-#ifdef __x86_64__
 #include <asm/ioctls.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <sys/syscall.h>
 
 namespace partita::protocol {
 namespace {
@@ -55,7 +53,9 @@ constexpr table_row descriptor_rows[] = {
     PARTITA_CALL(signalfd),
     PARTITA_CALL(signalfd4),
     PARTITA_CALL(epoll_pwait2).absent(ENOSYS, "newer than Linux 5.10"),
-    PARTITA_CALL(io_uring_setup).partial("a ring that starts disabled"),
+    PARTITA_CALL(io_uring_setup)
+        .partial("a ring that starts disabled, and the flags of Linux 5.19 or later, such as "
+                 "SINGLE_ISSUER"),
     PARTITA_CALL(io_uring_enter),
     PARTITA_CALL(io_uring_register).partial("personalities and restrictions"),
     PARTITA_CALL(io_setup),
@@ -109,4 +109,3 @@ constexpr table_row descriptor_rows[] = {
 constinit const table_section descriptor_section{"Descriptors", descriptor_rows};
 
 }  // namespace partita::protocol
-#endif

@@ -2,14 +2,11 @@
 
 #include "call_table.hpp"
 
-#ifdef __x86_64__
-
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fiemap.h>
 #include <linux/fs.h>
 #include <linux/random.h>
-#include <sys/syscall.h>
 
 namespace partita::protocol {
 namespace {
@@ -142,5 +139,3 @@ constexpr table_row file_rows[] = {
 constinit const table_section file_section{"Files", file_rows};
 
 }  // namespace partita::protocol
-
-#endif

@@ -1,8 +1,6 @@
 #include "call_table.hpp"
 
-#ifdef __x86_64__
 #include <errno.h>
-#include <sys/syscall.h>
 
 namespace partita::protocol {
 namespace {
@@ -99,4 +97,3 @@ constexpr table_row machine_rows[] = {
 constinit const table_section machine_section{"The machine", machine_rows};
 
 }  // namespace partita::protocol
-#endif

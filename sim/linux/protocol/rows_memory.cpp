@@ -1,8 +1,6 @@
 #include "call_table.hpp"
 
-#ifdef __x86_64__
 #include <errno.h>
-#include <sys/syscall.h>
 
 namespace partita::protocol {
 namespace {
@@ -66,4 +64,3 @@ constexpr table_row memory_rows[] = {
 constinit const table_section memory_section{"Memory", memory_rows};
 
 }  // namespace partita::protocol
-#endif

@@ -1,9 +1,7 @@
 #include "call_table.hpp"
 
-#ifdef __x86_64__
 #include <errno.h>
 #include <sys/prctl.h>
-#include <sys/syscall.h>
 
 namespace partita::protocol {
 namespace {
@@ -160,4 +158,3 @@ constexpr table_row process_rows[] = {
 constinit const table_section process_section{"Processes, signals and time", process_rows};
 
 }  // namespace partita::protocol
-#endif

@@ -1,7 +1,5 @@
 #include "call_table.hpp"
 
-#ifdef __x86_64__
-
 #include <errno.h>
 #include <linux/netlink.h>
 #include <linux/sockios.h>
@@ -10,7 +8,6 @@
 #include <netinet/udp.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
-#include <sys/syscall.h>
 
 namespace partita::protocol {
 namespace {
@@ -208,5 +205,3 @@ constexpr table_row socket_rows[] = {
 constinit const table_section socket_section{"Sockets", socket_rows};
 
 }  // namespace partita::protocol
-
-#endif

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "../processor/facts.hpp"
 #include "records.hpp"
 
 /// Records about the sites at which the threads of the node's program can stall.
@@ -40,7 +41,7 @@ enum class loop_kind : std::uint8_t {
 };
 
 /// The general registers and the instruction pointer, in the order of ucontext_t.
-inline constexpr std::size_t position_registers = 17;
+using processor::position_registers;
 inline constexpr std::uint8_t no_register = UINT8_MAX;
 
 // ---- to the guest kernel ----
@@ -295,7 +296,7 @@ struct describe_coverage {
 };
 
 /// Precedes that reply. Data: offsets of instructions in the file, as ascending uint32_t.
-struct coverage_points {
+struct file_offsets {
     static constexpr record_kind kind = thread_record(34);
 };
 
@@ -306,9 +307,19 @@ struct point_entered {
     std::uint32_t offset = 0;
 };
 
+// ---- instructions whose result depends on the computer ----
+
+/// To the simulator. Data: the path of an executable file. The `file_offsets` of each
+/// processor::uncontrolled_byte precede the reply.
+struct describe_uncontrolled {
+    static constexpr record_kind kind = thread_record(36);
+    std::int64_t file_bytes = 0;
+};
+
 /// These records must not count as work, on which the decisions of a search depend.
-inline bool is_of_coverage(const record& next) {
-    return next.is<point_entered>() || next.is<describe_coverage>();
+inline bool is_bookkeeping(const record& next) {
+    return next.is<point_entered>() || next.is<describe_coverage>() ||
+           next.is<describe_uncontrolled>();
 }
 
 }  // namespace partita::protocol

@@ -1,24 +1,19 @@
 // The library that the SDKs of Antithesis load from /usr/lib/libvoidstar.so. It runs inside
 // programs with any C library, so it needs none, and makes its system calls itself.
 #include <fcntl.h>
-#include <sys/syscall.h>
 #include <sys/uio.h>
 
 #include <cstddef>
 #include <cstdint>
 
+#include "../processor/facts.hpp"
 #include "../protocol/machine_records.hpp"
 
 namespace {
 
-template <typename First, typename Second = long>
-long call(long number, First first, Second second = 0, long third = 0) {
-    asm volatile("syscall"
-                 : "+a"(number)
-                 : "D"(first), "S"(second), "d"(third)
-                 : "rcx", "r11", "memory");
-    return number;
-}
+using partita::processor::system_call;
+
+long word(const void* pointer) { return reinterpret_cast<long>(pointer); }
 
 }  // namespace
 
@@ -29,19 +24,20 @@ extern "C" {
 void fuzz_json_data(const char* text, std::size_t bytes) {
     // The path is a literal, so it ends in a null byte.
     constexpr const char* path = partita::protocol::message_file.data();
-    const long file = call(SYS_open, path, O_WRONLY | O_APPEND | O_CLOEXEC);
+    const long file =
+        system_call(SYS_openat, AT_FDCWD, word(path), O_WRONLY | O_APPEND | O_CLOEXEC);
     if (file < 0) return;
     char line_end = '\n';
     const iovec parts[] = {{const_cast<char*>(text), bytes}, {&line_end, 1}};
-    call(SYS_writev, file, &parts[0], 2);
-    call(SYS_close, file);
+    system_call(SYS_writev, file, word(&parts[0]), 2);
+    system_call(SYS_close, file);
 }
 
 void fuzz_flush() {}
 
 std::uint64_t fuzz_get_random() {
     std::uint64_t number = 0;
-    call(SYS_getrandom, &number, sizeof number);
+    system_call(SYS_getrandom, word(&number), sizeof number);
     return number;
 }
 

@@ -92,6 +92,18 @@ class Checks(ShopCase):
         self.assertIn("'POST /charges/*'", text)
         self.assertIn("bug 1 of 1,", text)
 
+    def test_an_error_replaces_the_reply_that_follows_an_interim_one(self):
+        interim, final = b"HTTP/1.1 103 Early Hints\r\nLink: a\r\n\r\n", b"HTTP/1.1 200 OK\r\n\r\n"
+        for parts in [interim + final], [interim, final], [interim[:27], interim[27:] + final]:
+            cluster = self.servers(
+                f"peer = socket.create_server(('', 80)).accept()[0]; peer.recv(99)\n"
+                f"for each in {parts}: peer.sendall(each); time.sleep(0.1)",
+                "time.sleep(1); peer = socket.create_connection(('n1', 80))\n"
+                "peer.sendall(b'GET / HTTP/1.1\\r\\n\\r\\n'); time.sleep(1); print(peer.recv(999))")
+            [line] = self.printed(cluster, "sleep 3",
+                                  'override n1 at receive n2 -> n1 "GET /" #1 with 500')
+            self.assertIn(str(interim + b"HTTP/1.1 500")[:-1], line)
+
     def test_a_second_effect_after_a_power_loss_is_only_listed(self):
         steps = [f"override {CALL} with 500", "wait 500ms", "fault crash back",
                  "fault restart back"]

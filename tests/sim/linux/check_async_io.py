@@ -129,6 +129,12 @@ class Refusals(ClusterCase):
             self.assertNotIn("warning", self.text("run", *command))
         self.assertNotIn("warning", self.text("run", self.OFF, "--", "false", code=1))
 
+    def test_a_ring_with_newer_flags_is_a_gap(self) -> None:
+        single_issuer = 1 << 12
+        [gap] = self.doctor(f"settings = (ctypes.c_uint * 30)(0, 0, {single_issuer})\n"
+                            "ctypes.CDLL(None).syscall(425, 1, settings)", code=4)["gaps"]
+        self.assertEqual(gap["call"], "io_uring_setup")
+
     def test_only_a_refusal_that_the_undisturbed_trial_lacks_can_be_the_cause(self) -> None:
         steps = ("sleep 1", "fault kill n1", "sleep 1", "fault restart n1", "sleep 1")
         restart = (self.OFF, *(f"--with={it}" for it in steps))

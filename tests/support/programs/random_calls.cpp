@@ -4,7 +4,6 @@
 #include <netinet/in.h>
 #include <signal.h>
 #include <sys/mman.h>
-#include <sys/syscall.h>
 #include <sys/time.h>
 #include <sys/utsname.h>
 #include <unistd.h>
@@ -15,6 +14,9 @@
 #include <cstring>
 #include <iterator>
 #include <random>
+
+// A call that this processor lacks has an invalid number.
+#include "../../../sim/linux/processor/facts.hpp"
 
 namespace {
 

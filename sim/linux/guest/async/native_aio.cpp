@@ -159,7 +159,7 @@ class aio_request final : public operation {
                 return 0;
             }
             case IOCB_CMD_POLL:
-                set_call({.number = SYS_poll});
+                set_call({.number = processor::poll_call});
                 return has_range() || block_.aio_buf > UINT16_MAX ? -EINVAL : 0;
             default:
                 return -EINVAL;

@@ -136,7 +136,7 @@ class poll_request final : public uring_request {
 
    private:
     long check() override {
-        set_call({.number = SYS_poll});
+        set_call({.number = processor::poll_call});
         return entry.addr != 0 || entry.off != 0 || entry.buf_index != 0 ||
                        has(entry.len, ~IORING_POLL_ADD_MULTI)
                    ? -EINVAL

@@ -1,11 +1,14 @@
 #pragma once
 
+#include <elf.h>
 #include <errno.h>
-#include <sys/syscall.h>
 
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
+
+#include "../../processor/facts.hpp"
+#include "../../protocol/records.hpp"
 
 /// The guest kernel: a small Linux that answers the system calls of a node's programs inside their
 /// processes. docs/guest-kernel.md explains it.
@@ -14,9 +17,9 @@
 /// exceptions, run-time type information or static constructors.
 namespace partita::guest {
 
-inline constexpr long page_bytes = 4096;
-/// Programs have all memory below. The real stack is above, in the last 17 GiB.
-inline constexpr long kernel_address = 0x7ff0'0000'0000;
+using processor::register_word;
+using protocol::kernel_address;
+using protocol::page_bytes;
 
 // Times are in nanoseconds.
 inline constexpr long microsecond = 1'000;
@@ -42,6 +45,16 @@ template <typename... Arguments>
 long real(long number, Arguments... arguments) {
     const long words[6] = {as<long>(arguments)...};
     return real_call(number, words[0], words[1], words[2], words[3], words[4], words[5]);
+}
+
+/// An entry of the real auxiliary vector, or 0. `first_stack` is the stack pointer with which the
+/// real process began.
+inline long real_auxiliary_value(const long* first_stack, long key) {
+    // The number of arguments, the arguments and the variables precede the vector.
+    const long* word = first_stack + 1 + *first_stack + 1;
+    while (*word++ != 0) continue;
+    while (word[0] != AT_NULL && word[0] != key) word += 2;
+    return word[0] == key ? word[1] : 0;
 }
 
 /// Ends the trial as inconclusive, because it reached a limit of Partita. `reason` has the form

@@ -7,24 +7,10 @@
 
 #include <partita/text/hash.hpp>
 
-// Returns 0, or -EFAULT if the signal handler continues at guarded_copy_failure.
+// Returns 0, or -EFAULT if the signal handler continues at guarded_copy_failure, which follows
+// it. Each processor has its own.
 extern "C" long guarded_copy(void* target, const void* source, std::size_t size);
-extern "C" char guarded_copy_access[], guarded_copy_failure[];
-asm(R"(
-    .pushsection .text
-    .globl guarded_copy, guarded_copy_access, guarded_copy_failure
-guarded_copy:
-    mov %rdx, %rcx
-guarded_copy_access:
-    rep movsb
-    xor %eax, %eax
-    ret
-guarded_copy_failure:
-    mov $-14, %rax
-    ret
-    .popsection
-)");
-static_assert(EFAULT == 14);
+extern "C" char guarded_copy_failure[];
 
 namespace partita::guest {
 namespace {
@@ -53,7 +39,8 @@ long copy_to_user(long address, const void* source, std::size_t size) {
 }
 
 long recovery_address(long instruction) {
-    return instruction == as<long>(guarded_copy_access) ? as<long>(guarded_copy_failure) : 0;
+    const long failure = as<long>(guarded_copy_failure);
+    return instruction >= as<long>(&guarded_copy) && instruction < failure ? failure : 0;
 }
 
 result<std::string> read_string(user<char> start, std::size_t limit) {

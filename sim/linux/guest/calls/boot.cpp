@@ -2,6 +2,7 @@
 
 #include <protocol/machine_records.hpp>
 
+#include <processor/guest.hpp>
 #include <protocol/watch_records.hpp>
 
 #include "../base/descriptor_ledger.hpp"
@@ -26,7 +27,6 @@
 #include "../tasks/scheduler.hpp"
 #include "../tree/file_uses.hpp"
 #include "dispatch.hpp"
-#include "program_context.hpp"
 #include "snapshots.hpp"
 #include "trap.hpp"
 
@@ -191,9 +191,12 @@ void configure_machine(const protocol::configure& settings, std::string_view hom
     machine().memory_bytes_max = settings.memory_bytes_max;
     machine().is_debugged = settings.is_debugged != 0;
     machine().has_async_io = settings.has_async_io != 0;
+    machine().has_docker_rules = settings.has_docker_rules != 0;
+    machine().is_patient = settings.is_patient != 0;
     machine().has_selection = settings.has_selection != 0;
     machine().has_report_symbols = settings.has_report_symbols != 0;
     machine().has_work_time = settings.has_work_time != 0;
+    machine().controls_instructions = settings.controls_instructions != 0;
     machine().user = settings.user;
     machine().group = settings.group;
     machine().real_user = settings.real_user;
@@ -224,6 +227,9 @@ void add_host(const protocol::add_host& record, std::string_view data) {
     host.address = record.address;
     host.may_move = record.may_move != 0;
     while (!data.empty()) host.names.push_back(take_field(data));
+    const auto first_docker_name = host.names.end() - record.docker_names;
+    if (machine().has_docker_rules) host.docker_names.assign(first_docker_name, host.names.end());
+    host.names.erase(first_docker_name, host.names.end());
     for (known_host& each : machine().hosts) {
         if (&each != &host && each.names.front() == host.names.front()) each.has_moved = true;
     }
@@ -278,13 +284,14 @@ void receive_machine_record(const protocol::record& next) {
 }  // namespace
 
 extern "C" [[noreturn]] void start_kernel(const long* first_stack) {
-    find_processor_features(first_stack);
+    prepare_processor(first_stack);
     create_heap();
     begin_ledger();
-    for (const auto add : {add_async_calls, add_descriptor_calls, add_event_calls, add_file_calls,
-                           add_identity_calls, add_machine_calls, add_memory_calls, add_path_calls,
-                           add_poll_calls, add_process_calls, add_scheduling_calls,
-                           add_signal_calls, add_socket_calls, add_time_calls, add_transfer_calls})
+    for (const auto add :
+         {add_async_calls, add_descriptor_calls, add_event_calls, add_file_calls,
+          add_identity_calls, add_machine_calls, add_memory_calls, add_path_calls, add_poll_calls,
+          add_process_calls, add_processor_calls, add_scheduling_calls, add_signal_calls,
+          add_socket_calls, add_time_calls, add_transfer_calls})
         add();
     check_handlers();
     set_exit_hook(release_futexes);
@@ -300,6 +307,3 @@ extern "C" [[noreturn]] void start_kernel(const long* first_stack) {
 }
 
 }  // namespace partita::guest
-
-// The call aligns the stack as functions expect it.
-asm(".pushsection .text; .globl _start; _start: mov %rsp, %rdi; call start_kernel; .popsection");

@@ -13,6 +13,7 @@ constinit std::array<call_handler, 512> handlers{};
 }  // namespace
 
 void set_handler(long number, const call_handler& handler) {
+    if (!processor::has_call(number)) return;
     const protocol::table_row* const row = find_row(row_family::call, number);
     if (row == nullptr || row->level == protocol::support::refused ||
         handlers[as<std::size_t>(number)].invoke != nullptr)

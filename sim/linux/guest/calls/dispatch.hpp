@@ -13,7 +13,8 @@ struct call_handler {
     long (*invoke)(void (*function)(), const long* arguments) = nullptr;
     void (*function)() = nullptr;
 };
-/// Requires: the call has a row that is not refused, and has no handler yet.
+/// Ignores a call that this processor lacks. Requires: any other has a row that is not refused, and
+/// has no handler yet.
 void set_handler(long number, const call_handler&);
 
 template <typename Argument>

@@ -31,7 +31,8 @@ long read_random(user<char> target, std::size_t size, unsigned flags) {
 }
 
 long describe_system(user<utsname> target) {
-    utsname system{"Linux", "", "", "", "x86_64", "(none)"};
+    utsname system{"Linux", "", "", "", "", "(none)"};
+    processor::linux_name.copy(system.machine, sizeof system.machine - 1);
     machine().host_name.copy(system.nodename, sizeof system.nodename - 1);
     kernel_release.copy(system.release, sizeof system.release - 1);
     kernel_version.copy(system.version, sizeof system.version - 1);

@@ -1,6 +1,5 @@
 // The calls that create, replace, end and wait for threads and processes.
 
-#include <asm/prctl.h>
 #include <limits.h>
 #include <linux/futex.h>
 #include <sched.h>
@@ -60,7 +59,7 @@ thread& copy_thread(const thread& parent, process& owner) {
     thread& child = add_thread(owner);
     child.name = parent.name;
     child.registers = parent.registers;
-    child.registers[REG_RAX] = 0;
+    child.registers[processor::result_register] = 0;
     child.vector_registers = parent.vector_registers;
     child.thread_pointer = parent.thread_pointer;
     child.nice = parent.nice;
@@ -121,7 +120,7 @@ long clone_task(unsigned long flags, long stack, user<int> id_in_parent, user<in
     process& owner = has(flags, CLONE_THREAD) ? *self.owner : copy_process(*self.owner, flags);
     if (&owner != self.owner) note_fork(*self.owner, owner);
     thread& child = copy_thread(self, owner);
-    if (stack != 0) child.registers[REG_RSP] = stack;
+    if (stack != 0) child.registers[processor::stack_register] = stack;
     if (has(flags, CLONE_SETTLS)) child.thread_pointer = thread_pointer;
     if (has(flags, CLONE_CHILD_SETTID)) child.set_at_start = id_in_child.address;
     if (has(flags, CLONE_CHILD_CLEARTID)) child.clear_at_exit = id_in_child.address;
@@ -316,16 +315,6 @@ long start_session() {
     return self.id;
 }
 
-long control_architecture(int operation, long address) {
-    if (operation == ARCH_GET_FS) return user<long>{address}.write(this_thread().thread_pointer);
-    if (operation == ARCH_SET_GS || operation == ARCH_GET_GS)
-        return missing("the GS base", -EINVAL);
-    if (operation != ARCH_SET_FS) return -EINVAL;
-    if (address < 0 || address >= kernel_address) return -EPERM;
-    this_thread().thread_pointer = address;
-    return 0;
-}
-
 int exit_status_of(int code) { return W_EXITCODE(code & UINT8_MAX, 0); }
 
 void add_process_id_calls() {
@@ -348,7 +337,11 @@ void add_process_id_calls() {
 
 void add_process_calls() {
     add_process_id_calls();
-    on(SYS_clone, clone_task);
+    on(SYS_clone,
+       [](unsigned long flags, long stack, user<int> id_in_parent, long one, long other) {
+           if (!processor::is_thread_pointer_last) std::swap(one, other);
+           return clone_task(flags, stack, id_in_parent, {one}, other);
+       });
     on(SYS_fork, [] { return clone_task(SIGCHLD, 0, {}, {}, 0); });
     on(SYS_vfork, [] { return clone_task(CLONE_VM | CLONE_VFORK | SIGCHLD, 0, {}, {}, 0); });
     on(SYS_unshare, unshare_state);
@@ -367,7 +360,6 @@ void add_process_calls() {
     });
     on(SYS_wait4, wait_for_child);
     on(SYS_waitid, wait_with_details);
-    on(SYS_arch_prctl, control_architecture);
     on(SYS_set_tid_address, [](long address) {
         this_thread().clear_at_exit = address;
         return this_thread().id;

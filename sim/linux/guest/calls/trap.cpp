@@ -3,12 +3,11 @@
 
 #include "trap.hpp"
 
-#include <linux/audit.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <sys/prctl.h>
 
-#include <algorithm>
+#include <processor/guest.hpp>
 
 #include "../host/link.hpp"
 #include "../host/machine.hpp"
@@ -22,6 +21,7 @@
 #include "../sites/debugger.hpp"
 #include "../sites/loops.hpp"
 #include "../sites/stack_dump.hpp"
+#include "../sites/uncontrolled.hpp"
 #include "../sites/visits.hpp"
 #include "../tasks/crash_points.hpp"
 #include "../tasks/gaps.hpp"
@@ -32,14 +32,14 @@
 #include "../tree/file_uses.hpp"
 #include "change_calls.hpp"
 #include "dispatch.hpp"
-#include "program_context.hpp"
 
 extern "C" char real_call_end[], real_signal_return[];
 
 namespace partita::guest {
 namespace {
 
-constexpr long syscall_instruction_bytes = 2;
+using processor::call_register;
+using processor::instruction_register;
 
 constinit volatile bool is_in_kernel = false;
 
@@ -53,7 +53,7 @@ void visit_call(thread& self, long number, bool is_return) {
 }
 
 void finish_call(thread& self, long number, long outcome) {
-    self.registers[REG_RAX] = outcome;
+    self.registers[processor::result_register] = outcome;
     call_state& call = self.call;
     if (machine().traces_calls) {
         send(protocol::call_ended{number, outcome, as<std::uint32_t>(self.id), call.digest,
@@ -83,8 +83,10 @@ void interrupt_call(thread& self, long number, int signal) {
                           has(self.owner->actions[as<std::size_t>(signal)].flags, SA_RESTART);
     finish_call(self, number, -EINTR);
     if (!restarts) return;
-    self.registers[REG_RAX] = number;
-    self.registers[REG_RIP] -= syscall_instruction_bytes;
+    // The result has replaced one of these.
+    self.registers[call_register] = number;
+    self.registers[processor::argument_registers.front()] = self.call.arguments.front();
+    self.registers[instruction_register] -= processor::call_instruction_bytes;
 }
 
 void attempt_call(thread& self) {
@@ -176,49 +178,23 @@ void run_threads() {
 
 // ---- the signal handler ----
 
-/// Executes rdtsc and rdtscp, which fault, with one cycle per virtual nanosecond.
-bool emulate_cycle_counter(thread& self, const siginfo_t& details) {
-    constexpr std::string_view rdtsc = "\x0f\x31";
-    constexpr std::string_view rdtscp = "\x0f\x01\xf9";
-    constexpr int register_bits = 32;
-    if (details.si_signo != SIGSEGV || details.si_code != SI_KERNEL) return false;
-    auto code = read_bytes({self.registers[REG_RIP]}, rdtscp.size());
-    if (!code.ok() || (!code->starts_with(rdtsc) && *code != rdtscp)) return false;
-    count_clock_read();
-    self.registers[REG_RAX] = as<std::uint32_t>(now());
-    self.registers[REG_RDX] = now() >> register_bits;
-    if (*code == rdtscp) self.registers[REG_RCX] = 0;  // the processor
-    self.registers[REG_RIP] += std::ssize(*code == rdtscp ? rdtscp : rdtsc);
-    return true;
-}
-
-std::span<char> vector_area_of(const ucontext_t& context) {
-    return bytes_of_frame(as<char*>(context.uc_mcontext.fpregs));
-}
-
-void save_registers(thread& self, const ucontext_t& context) {
-    self.vector_registers.assign(vector_area_of(context));
-    std::ranges::copy(context.uc_mcontext.gregs, self.registers.begin());
-}
-
 void end_spin(thread& self) {
     // The site of its loop may lie inside a lock. The waiter that it wakes must run before it takes
     // that lock again.
-    self.yields_after_call = self.spin.since != never && self.registers[REG_RAX] == SYS_futex;
+    self.yields_after_call = self.spin.since != never && self.registers[call_register] == SYS_futex;
     leave_loop(self);
 }
 
 void count_entry(const thread& self) {
     // The search for libraries depends on the processor, so its calls do not count.
-    const long number = self.registers[REG_RAX];
+    const long number = self.registers[call_register];
     count_trap(number != SYS_openat && number != SYS_newfstatat);
 }
 
 void begin_call(thread& self) {
-    const auto& registers = self.registers;
-    self.call.number = registers[REG_RAX];
-    self.call.arguments = {registers[REG_RDI], registers[REG_RSI], registers[REG_RDX],
-                           registers[REG_R10], registers[REG_R8],  registers[REG_R9]};
+    self.call.number = self.registers[call_register];
+    for (std::size_t index = 0; index < self.call.arguments.size(); ++index)
+        self.call.arguments[index] = self.registers[processor::argument_registers[index]];
     self.call.is_active = true;
     if (self.call.number != SYS_futex) self.contention = {};
     if (machine().memory_bytes_max != 0) check_memory_use(self);
@@ -237,6 +213,7 @@ constinit volatile bool has_missed_tick = false;
         if (is_halt_requested()) halt_with_waits();
     }
     thread& next = this_thread();
+    control_new_code();
     plant_coverage();
     plant_breakpoints(next);
     auto registers = next.registers;
@@ -261,15 +238,17 @@ void enter_kernel(thread& self, const siginfo_t& details, const ucontext_t& cont
     save_registers(self, context);
     end_spin(self);
     if (details.si_signo == SIGSYS) {
-        if (details.si_arch != AUDIT_ARCH_X86_64)
+        restore_call(self, details);
+        if (details.si_arch != processor::call_architecture)
             reach_limit("unsupported program: it makes 32-bit system calls");
         address_space& memory = *self.owner->memory;
         // A debugger must see the program's own instructions.
         if (!machine().is_debugged)
-            memory.stubs.count_trap(memory, self.registers[REG_RIP] - syscall_instruction_bytes,
-                                    self.registers[REG_RAX], direct_entry(on_direct_call));
+            memory.stubs.count_trap(
+                memory, self.registers[instruction_register] - processor::call_instruction_bytes,
+                self.registers[call_register], direct_entry(on_direct_call));
         begin_call(self);
-    } else if (!emulate_cycle_counter(self, details)) {
+    } else if (!emulate_counter(self, details)) {
         end_dump_at_fault(self);
         deliver_fault(self, details);
     }
@@ -277,7 +256,7 @@ void enter_kernel(thread& self, const siginfo_t& details, const ucontext_t& cont
 }
 
 void recover_from_fault(ucontext_t& context) {
-    greg_t& instruction = context.uc_mcontext.gregs[REG_RIP];
+    register_word& instruction = registers_in(context)[instruction_register];
     if (const long recovery = recovery_address(instruction)) {
         instruction = recovery;
         return;
@@ -288,7 +267,9 @@ void recover_from_fault(ucontext_t& context) {
 
 /// Returns false if the thread continues at once, with the registers in the context.
 bool needs_scheduler(thread& self, const siginfo_t& details, ucontext_t& context) {
-    if (handle_coverage(details, context) || handle_probe_step(details, context)) return false;
+    if (handle_coverage(details, context) || handle_probe_step(details, context) ||
+        handle_uncontrolled(details, context))
+        return false;
     const trap_outcome outcome = handle_breakpoint(self, details, context);
     if (outcome == trap_outcome::of_program) {
         enter_kernel(self, details, context);
@@ -302,14 +283,14 @@ bool needs_scheduler(thread& self, const siginfo_t& details, ucontext_t& context
 void on_signal(int signal, siginfo_t* details, ucontext_t* context) {
     // The guest kernel's addresses include the vDSO, and the entry and return of this handler.
     if (signal == SIGPROF &&
-        (is_in_kernel || context->uc_mcontext.gregs[REG_RIP] >= kernel_address)) {
+        (is_in_kernel || registers_in(*context)[instruction_register] >= kernel_address)) {
         has_missed_tick = true;
         return;
     }
     if (is_in_kernel) return recover_from_fault(*context);
     is_in_kernel = true;
     thread* const self = current_thread();
-    if (self == nullptr) set_first_vector_registers(vector_area_of(*context));
+    if (self == nullptr) set_first_vector_registers(first_vectors_in(*context));
     if (signal == SIGPROF && self != nullptr && is_halt_requested()) {
         save_registers(*self, *context);
         halt_with_waits();
@@ -323,8 +304,7 @@ void on_signal(int signal, siginfo_t* details, ucontext_t* context) {
         continue_program();
     }
     if (is_debugged)
-        leave_for_debugger(*self, context->uc_mcontext.gregs, vector_area_of(*context).data(),
-                           false);
+        leave_for_debugger(*self, registers_in(*context), vectors_in(*context).data(), false);
     is_in_kernel = false;
     continue_context(*context);
 }
@@ -353,7 +333,10 @@ void install_filter() {
         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, high_word),
         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, as<std::uint32_t>(address >> word_bits), 0, 1),
         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
-        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_TRAP)};
+        // The signal gets the low bits of the first argument, for restore_call().
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, args)),
+        BPF_STMT(BPF_ALU | BPF_AND | BPF_K, SECCOMP_RET_DATA),
+        BPF_STMT(BPF_ALU | BPF_OR | BPF_K, SECCOMP_RET_TRAP), BPF_STMT(BPF_RET | BPF_A, 0)};
     const sock_fprog filter{std::size(code), code};
     if (real(SYS_prctl, PR_SET_NO_NEW_PRIVS, 1) < 0 ||
         real(SYS_prctl, PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter) < 0)
@@ -365,13 +348,13 @@ void install_filter() {
 void start_trapping() {
     install_handler();
     if (real(SYS_prctl, PR_SET_TSC, PR_TSC_SIGSEGV) < 0)
-        report_harmless("rdtsc", "can read the real time with rdtsc on this machine");
+        report_harmless("counter", "can read the real time from the processor on this computer");
     // With huge pages, the real machine would decide which pages count as touched.
     if (machine().memory_bytes_max != 0) real(SYS_prctl, PR_SET_THP_DISABLE, 1, 0, 0, 0);
     start_ticks(tick_interval);
     install_filter();
     // This call has no thread. The handler returns into the first program instead.
-    for (;;) asm volatile("syscall" : : "a"(SYS_getpid) : "rcx", "r11", "memory");
+    for (;;) processor::system_call(SYS_getpid);
 }
 
 }  // namespace partita::guest

@@ -212,6 +212,18 @@ void announce_carrier_end() {
 
 void write_at_once(std::string_view record) { write_all(record); }
 
+long ask_for_offsets(std::string_view question, std::vector<std::uint32_t>& offsets) {
+    write_all(question);
+    protocol::record next = receive_record();
+    for (; next.is<protocol::file_offsets>(); next = receive_record()) {
+        const std::size_t count = offsets.size();
+        offsets.resize(count + next.data.size() / sizeof(std::uint32_t));
+        next.data.copy(as<char*>(&offsets[count]), next.data.size());
+    }
+    GUEST_ASSERT(next.is<protocol::reply>());
+    return next.as<protocol::reply>().result;
+}
+
 long receive_socket() {
     char byte = 0;
     iovec part{&byte, 1};

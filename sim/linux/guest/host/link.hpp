@@ -63,6 +63,9 @@ void announce_carrier_end();
 
 /// Writes an encoded record ahead of the buffered ones.
 void write_at_once(std::string_view record);
+/// Sends a record in that way, so that the buffered ones keep their place in the trace. Appends the
+/// protocol::file_offsets that answer it, and returns the reply.
+long ask_for_offsets(std::string_view question, std::vector<std::uint32_t>& offsets);
 /// Waits for a socket, and returns its real descriptor, or -1 if no number was free.
 long receive_socket();
 /// The record is valid until the next one is received.

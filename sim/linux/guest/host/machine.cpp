@@ -12,6 +12,7 @@ namespace {
 
 constinit shared_state<machine_settings> settings_state;
 constinit shared_state<std::uint64_t> random_state;
+constinit shared_state<std::uint64_t> hardware_random_state;
 
 }  // namespace
 
@@ -61,10 +62,18 @@ std::string real_path(std::string_view path) {
 
 std::uint64_t next_random() { return mix_bits(*random_state += golden_step); }
 
+std::uint64_t next_hardware_random() {
+    machine().uses_chance = true;
+    return mix_bits(*hardware_random_state += golden_step);
+}
+
 void fill_random(std::span<char> bytes) {
     for (char& byte : bytes) byte = as<char>(next_random());
 }
 
-void seed_random(std::uint64_t seed) { *random_state = seed; }
+void seed_random(std::uint64_t seed) {
+    *random_state = seed;
+    *hardware_random_state = mix_bits(~seed);
+}
 
 }  // namespace partita::guest

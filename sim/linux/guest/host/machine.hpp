@@ -22,10 +22,11 @@ inline constexpr std::string_view kernel_release = "5.10.0";
 inline constexpr std::string_view kernel_version = "#1 SMP Partita";
 
 struct known_host {
-    std::vector<std::string> names;  ///< its own, and then its aliases
-    std::uint32_t address = 0;       ///< IPv4
-    bool may_move = false;           ///< see protocol::add_host
-    bool has_moved = false;          ///< a later host has its names
+    std::vector<std::string> names;         ///< its own, and then its aliases
+    std::vector<std::string> docker_names;  ///< which /etc/hosts lacks
+    std::uint32_t address = 0;              ///< IPv4
+    bool may_move = false;                  ///< see protocol::add_host
+    bool has_moved = false;                 ///< a later host has its names
 };
 
 /// See protocol::add_mount.
@@ -63,13 +64,16 @@ struct machine_settings {
     /// What programs see. One thread runs at a time in any case.
     unsigned processors = 1;
     long hang_time = 0;         ///< real processor time without a system call
+    bool is_patient = false;    ///< a loop that may be finite gets all that time
     long memory_bytes_max = 0;  ///< 0: memory is not measured
     bool is_debugged = false;
     bool has_async_io = false;
+    bool has_docker_rules = false;  ///< it refuses io_uring, and its resolver shuffles
     bool has_selection = false;
     std::string selection;  ///< empty until a program has asked for it
     bool has_report_symbols = true;
     bool has_work_time = false;
+    bool controls_instructions = true;  ///< see sites/uncontrolled.hpp
     /// A program has read random bytes, the date, or a directory whose order follows the seed.
     bool uses_chance = false;
     bool traces_calls = false;
@@ -90,6 +94,8 @@ inline unsigned long processor_mask() { return ~0UL >> (64 - machine().processor
 
 /// The node's random numbers, which programs can observe.
 std::uint64_t next_random();
+/// Those of its processor. Their use does not change the others.
+std::uint64_t next_hardware_random();
 void fill_random(std::span<char>);
 void seed_random(std::uint64_t);
 

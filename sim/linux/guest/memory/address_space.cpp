@@ -133,7 +133,8 @@ void address_space::remember(long address, const mapping& range) {
     ranges_.emplace(address, range);
     total_bytes_ += range.end - address;
     if (has(range.protection, PROT_EXEC)) breakpoint_version = 0;
-    if (has(range.protection, PROT_EXEC) && range.source) covered.has_new_code = true;
+    if (has(range.protection, PROT_EXEC) && range.source)
+        covered.has_new_code = has_uncontrolled_code = true;
     merge_at(range.end);
     merge_at(address);
 }
@@ -153,7 +154,7 @@ long address_space::choose_address(const map_request& request) {
     }
     const long hint = request.address & -page_bytes;
     if (is_free(hint, request.bytes)) return hint;
-    if (has(request.flags, MAP_32BIT)) {
+    if (has(request.flags, processor::low_address_flag)) {
         const long address = TRY(find_gap(low_area_start, request.bytes));
         return address + request.bytes <= 2 * low_area_start ? address : -ENOMEM;
     }
@@ -224,7 +225,8 @@ long address_space::protect(long address, long bytes, int protection) {
     for (auto it = first; it != last; ++it) {
         mapping& range = it->second;
         range.protection = protection;
-        if (has(protection, PROT_EXEC) && range.source) covered.has_new_code = true;
+        if (has(protection, PROT_EXEC) && range.source)
+            covered.has_new_code = has_uncontrolled_code = true;
         if (has(protection, PROT_WRITE) && range.is_shared() && range.source->file)
             range.source->file->allow_stores();
     }

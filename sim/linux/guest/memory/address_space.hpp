@@ -91,6 +91,9 @@ class address_space {
     /// The version of the breakpoints that it has. It becomes 0 when memory becomes executable.
     std::uint64_t breakpoint_version = 0;
 
+    /// A file has become executable since the last control_new_code().
+    bool has_uncontrolled_code = false;
+
     call_stubs stubs;
     covered_memory covered;
     /// The last measurement of memory_use.hpp, and how much of it a fork has inherited.

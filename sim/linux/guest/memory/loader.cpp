@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include <processor/guest.hpp>
+
 #include "../base/heap.hpp"
 #include "../files/descriptor_table.hpp"
 #include "../host/machine.hpp"
@@ -49,9 +51,9 @@ result<elf_file> read_elf(description& file) {
     elf_file elf;
     Elf64_Ehdr& header = elf.header;
     read_range(file, 0, sizeof header).copy(as<char*>(&header), sizeof header);
-    if (std::memcmp(header.e_ident, ELFMAG, SELFMAG) != 0 || header.e_machine != EM_X86_64 ||
-        header.e_phentsize != sizeof(Elf64_Phdr) || header.e_phnum == 0 ||
-        (header.e_type != ET_EXEC && header.e_type != ET_DYN))
+    if (std::memcmp(header.e_ident, ELFMAG, SELFMAG) != 0 ||
+        header.e_machine != processor::elf_machine || header.e_phentsize != sizeof(Elf64_Phdr) ||
+        header.e_phnum == 0 || (header.e_type != ET_EXEC && header.e_type != ET_DYN))
         return -ENOEXEC;
     elf.segments.resize(header.e_phnum);
     const std::size_t table_bytes = header.e_phnum * sizeof(Elf64_Phdr);
@@ -195,7 +197,7 @@ long build_stack(address_space& memory, const program_image& image) {
     }
     const elf_file& program = image.program;
     const credentials& owner = this_process().credentials;
-    const std::array<long, 2> auxiliary[] = {
+    std::vector<std::array<long, 2>> auxiliary{
         {AT_PHDR, program.segment_table},
         {AT_PHENT, sizeof(Elf64_Phdr)},
         {AT_PHNUM, program.header.e_phnum},
@@ -210,10 +212,12 @@ long build_stack(address_space& memory, const program_image& image) {
         {AT_CLKTCK, second / clock_tick},
         {AT_RANDOM, random},
         {AT_EXECFN, push(request.path)},
-        {AT_PLATFORM, push("x86_64")},
-        {AT_SYSINFO_EHDR, build_vdso()},
-        {AT_NULL, 0}};
-    memory.auxiliary_vector.assign(as<const char*>(auxiliary), sizeof auxiliary);
+        {AT_PLATFORM, push(std::string(processor::linux_name))},
+        {AT_SYSINFO_EHDR, build_vdso()}};
+    if (const long features = offered_capabilities()) auxiliary.push_back({AT_HWCAP, features});
+    auxiliary.push_back({AT_NULL, 0});
+    memory.auxiliary_vector.assign(as<const char*>(auxiliary.data()),
+                                   std::span(auxiliary).size_bytes());
     for (const auto& [key, value] : auxiliary) words.insert(words.end(), {key, value});
     memory.first_stack_pointer =
         (random - std::ssize(words) * long{sizeof(long)}) & -stack_alignment;
@@ -228,6 +232,10 @@ long map_program(thread& self, program_image& image) {
     if (self.owner->has_sanitizer) halt_at_undefined_behaviour(image.request.environment);
     if (const sanitizer* const runtime =
             find_sanitizer(executable, image.program.segments, image.request.environment)) {
+        if (!processor::has_sanitizers)
+            reach_limit("unsupported program: " + self.owner->name +
+                        " has a sanitizer, which Partita cannot run on " +
+                        std::string(processor::name));
         self.owner->has_sanitizer = true;
         memory.set_layout(sanitizer_layout);
         memory.has_sanitizer_thread = runtime->has_own_thread;
@@ -238,8 +246,8 @@ long map_program(thread& self, program_image& image) {
     TRY(map_stack(memory));
     const elf_file& first = image.interpreter.content ? image.interpreter : image.program;
     self.registers = {};
-    self.registers[REG_RIP] = first.base + as<long>(first.header.e_entry);
-    self.registers[REG_RSP] = build_stack(memory, image);
+    self.registers[processor::instruction_register] = first.base + as<long>(first.header.e_entry);
+    self.registers[processor::stack_register] = build_stack(memory, image);
     self.vector_registers = *first_vector_registers;
     self.thread_pointer = 0;
     self.handled_fault = 0;

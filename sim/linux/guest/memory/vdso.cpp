@@ -19,28 +19,25 @@ bool must_trap() {
     return ++*clock_reads % reads_per_trap == 0 || has_deferred_work_time();
 }
 
-long trap(long number, long first, long other) {
-    asm volatile("syscall" : "+a"(number) : "D"(first), "S"(other) : "rcx", "r11", "memory");
-    return number;
-}
-
 long fast_clock_gettime(long id, long time) {
     auto clock = clock_of(as<int>(id));
-    if (must_trap() || !clock.ok() || time == 0) return trap(SYS_clock_gettime, id, time);
+    if (must_trap() || !clock.ok() || time == 0)
+        return processor::system_call(SYS_clock_gettime, id, time);
     count_clock_read();
     *as<timespec*>(time) = to_timespec(clock->read());
     return 0;
 }
 
 long fast_gettimeofday(long time, long zone) {
-    if (must_trap() || time == 0 || zone != 0) return trap(SYS_gettimeofday, time, zone);
+    if (must_trap() || time == 0 || zone != 0)
+        return processor::system_call(SYS_gettimeofday, time, zone);
     count_clock_read();
     *as<timeval*>(time) = to_timeval(read_wall_time());
     return 0;
 }
 
 long fast_time(long time, long) {
-    if (must_trap()) return trap(SYS_time, time, 0);
+    if (must_trap()) return processor::system_call(SYS_time, time, 0);
     count_clock_read();
     if (time != 0) *as<long*>(time) = wall_time() / second;
     return read_wall_time() / second;
@@ -59,9 +56,9 @@ constinit shared_object vdso{};
 
 void add_symbols() {
     const std::pair<std::string_view, long (*)(long, long)> functions[] = {
-        {"__vdso_clock_gettime", fast_clock_gettime},
-        {"__vdso_gettimeofday", fast_gettimeofday},
-        {"__vdso_time", fast_time}};
+        {"clock_gettime", fast_clock_gettime},
+        {"gettimeofday", fast_gettimeofday},
+        {"time", fast_time}};
     vdso.hash_table = {1, 4, 1, 0, 2, 3, 0};  // one bucket with a chain of all symbols
     std::size_t position = 1;
     Elf64_Sym* symbol = vdso.symbols.data();
@@ -70,6 +67,8 @@ void add_symbols() {
         symbol->st_info = ELF64_ST_INFO(STB_GLOBAL, STT_FUNC);
         symbol->st_shndx = 1;
         symbol->st_value = as<Elf64_Addr>(function) - as<Elf64_Addr>(&vdso);
+        position +=
+            processor::vdso_prefix.copy(&vdso.names[position], processor::vdso_prefix.size());
         position += name.copy(&vdso.names[position], name.size()) + 1;
     }
 }
@@ -83,7 +82,7 @@ long build_vdso() {
     vdso.header.e_ident[EI_DATA] = ELFDATA2LSB;
     vdso.header.e_ident[EI_VERSION] = EV_CURRENT;
     vdso.header.e_type = ET_DYN;
-    vdso.header.e_machine = EM_X86_64;
+    vdso.header.e_machine = processor::elf_machine;
     vdso.header.e_phoff = offsetof(shared_object, segments);
     vdso.header.e_phentsize = sizeof(Elf64_Phdr);
     vdso.header.e_phnum = as<Elf64_Half>(vdso.segments.size());

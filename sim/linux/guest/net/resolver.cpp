@@ -39,6 +39,8 @@ std::vector<named_host> named_hosts() {
         const bool is_in_file = !host.may_move || host.names.front() == machine().host_name;
         for (const std::string& name : host.names)
             hosts.push_back({name, ip_address::ipv4(host.address), is_in_file});
+        for (const std::string& name : host.docker_names)
+            hosts.push_back({name, ip_address::ipv4(host.address), false});
     }
     return hosts;
 }
@@ -107,6 +109,13 @@ std::optional<std::vector<std::string>> find_dns_records(std::string_view name, 
     return records;
 }
 
+void shuffle_answers(std::vector<std::string>& records) {
+    for (std::size_t count = records.size(); count > 1; --count) {
+        machine().uses_chance = true;
+        std::swap(records[count - 1], records[next_random() % count]);
+    }
+}
+
 }  // namespace
 
 ip_endpoint resolver_endpoint() {
@@ -135,8 +144,9 @@ std::string answer_query(std::string_view query) {
         return header(dns_format_error, 0, 0);
     }
     const unsigned type = dns_word_at(question, name.size());
-    const auto records = find_dns_records(name, type);
+    auto records = find_dns_records(name, type);
     if (!records) return header(dns_no_such_name, 1, 0) + question;
+    if (machine().has_docker_rules) shuffle_answers(*records);
     std::string response = header(0, 1, records->size()) + question;
     for (const std::string& data : *records) {
         response += dns_word(dns_name_of_question) + dns_word(type) + dns_word(dns_class_internet) +

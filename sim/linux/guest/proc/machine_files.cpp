@@ -62,8 +62,8 @@ std::string processor_summary() {
                 "\nvendor_id\t: Partita\ncpu family\t: 6\nmodel\t\t: 0\nmodel name\t: Simulated\n"
                 "cpu MHz\t\t: 1000.000\ncache size\t: 512 KB\nphysical id\t: 0\nsiblings\t: ";
         text += count + "\ncore id\t\t: " + to_string(each);
-        text += "\ncpu cores\t: " + count +
-                "\nflags\t\t: fpu tsc cx8 cmov mmx fxsr sse sse2 syscall lm constant_tsc\n\n";
+        text += "\ncpu cores\t: " + count + "\n";
+        text.append(processor::feature_line).append("\n\n");
     }
     return text;
 }

@@ -6,12 +6,10 @@
 
 #include "../tasks/process.hpp"
 
-// Watches instructions by replacing their first byte with `int3`. To continue, a thread gets the
-// byte back for one step. Unless the thread stalls or is paused there, none of this is a trap for
-// the scheduler, so a trial is the same with any set of breakpoints.
+// Watches instructions with breakpoints, if the processor has single steps. To continue, a thread
+// gets the instruction back for one step. Unless the thread stalls or is paused there, none of this
+// is a trap for the scheduler, so a trial is the same with any set of breakpoints.
 namespace partita::guest {
-
-inline constexpr long trap_flag = 0x100;
 
 /// Handle records of the simulator.
 void receive_code_points(std::string_view data);
@@ -28,7 +26,7 @@ enum class trap_outcome {
 /// Call first for each real signal of the current thread.
 trap_outcome handle_breakpoint(thread&, const siginfo_t&, ucontext_t&);
 /// Call after the scheduler has put the thread's registers into the context.
-void leave_breakpoint(thread&, greg_t* registers);
+void leave_breakpoint(thread&, register_word* registers);
 /// Call after the registers of a `schedules` outcome have been saved.
 void apply_breakpoint(thread&);
 

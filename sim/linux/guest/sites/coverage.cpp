@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include <processor/guest.hpp>
 #include <protocol/thread_records.hpp>
 
 #include "../base/heap.hpp"
@@ -10,6 +11,7 @@
 #include "../host/link.hpp"
 #include "../host/machine.hpp"
 #include "../memory/address_space.hpp"
+#include "../memory/code_changes.hpp"
 #include "../tasks/scheduler.hpp"
 #include "loops.hpp"
 
@@ -34,30 +36,13 @@ struct coverage_state {
 };
 constinit shared_state<coverage_state> coverage;
 
-/// The range then stays writable in the real process, which saves two real calls for each visit.
-void write_real_code(long address, std::uint8_t byte) {
-    if (copy_to_user(address, &byte, 1) == 0) return;
-    const auto& [start, range] = *this_process().memory->find(address);
-    real(SYS_mprotect, start, range.end - start, range.protection | PROT_WRITE);
-    (void)copy_to_user(address, &byte, 1);
-}
-
-/// The question overtakes the buffered records, so that these keep their place in the trace.
 covered_file& file_of(const mapping_source& source) {
     const long bytes = source.content->is_in_memory() ? 0 : source.file_bytes;
     covered_file& file = coverage->files[{source.name, bytes}];
     if (file.number != 0) return file;
     std::string question;
     protocol::append_record(question, protocol::describe_coverage{bytes}, real_path(source.name));
-    write_at_once(question);
-    protocol::record next = receive_record();
-    for (; next.is<protocol::coverage_points>(); next = receive_record()) {
-        const std::size_t count = file.offsets.size();
-        file.offsets.resize(count + next.data.size() / sizeof(std::uint32_t));
-        next.data.copy(as<char*>(&file.offsets[count]), next.data.size());
-    }
-    GUEST_ASSERT(next.is<protocol::reply>());
-    file.number = as<std::uint32_t>(next.as<protocol::reply>().result);
+    file.number = as<std::uint32_t>(ask_for_offsets(question, file.offsets));
     file.is_entered.resize(file.offsets.size());
     return file;
 }
@@ -82,11 +67,12 @@ void cover_range(long start, const mapping& range) {
     for (std::size_t index = file.first_from(range.offset); index < end; ++index) {
         if (target->hidden[index] != covered_mapping::unplanted || file.is_entered[index] != 0)
             continue;
-        const long address = start + file.offsets[index] - range.offset;
+        const long address =
+            start + file.offsets[index] - range.offset + processor::breakpoint_offset;
         std::uint8_t byte = 0;
         if (copy_from_user(&byte, address, 1) != 0) return;
         target->hidden[index] = byte;
-        write_real_code(address, breakpoint_byte);
+        write_changing_code(address, breakpoint_byte);
     }
 }
 
@@ -111,8 +97,8 @@ planted_point planted_at(long address) {
 }
 
 void lift(long address, const planted_point& point) {
-    write_real_code(address,
-                    as<std::uint8_t>(std::exchange(*point.hidden, covered_mapping::lifted)));
+    write_changing_code(address + processor::breakpoint_offset,
+                        as<std::uint8_t>(std::exchange(*point.hidden, covered_mapping::lifted)));
 }
 
 /// Otherwise each child of a forking server would trap at all that earlier children have entered.
@@ -145,11 +131,11 @@ void plant_coverage() {
 }
 
 bool handle_coverage(const siginfo_t& details, ucontext_t& context) {
-    if (details.si_signo != SIGTRAP || details.si_code != SI_KERNEL) return false;
-    greg_t& address = context.uc_mcontext.gregs[REG_RIP];
-    const planted_point point = planted_at(address - 1);
+    const long address = breakpoint_address(details, context);
+    const planted_point point = address == 0 ? planted_point{} : planted_at(address);
     if (point.hidden == nullptr) return false;
-    lift(--address, point);
+    lift(address, point);
+    registers_in(context)[processor::instruction_register] = address;
     end_probe();  // the real time of these traps must not look like a loop
     if (std::exchange(point.file->is_entered[point.index], 1) != 0) return true;
     coverage->entries.push_back(address);
@@ -167,7 +153,7 @@ int byte_at(long address) {
 
 void write_code(long address, std::uint8_t byte) {
     std::int16_t* const hidden = planted_at(address).hidden;
-    if (hidden == nullptr) return write_real_code(address, byte);
+    if (hidden == nullptr) return write_changing_code(address, byte);
     *hidden = byte;
 }
 

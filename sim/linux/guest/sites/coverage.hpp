@@ -7,7 +7,7 @@
 // has the same visits with and without coverage.
 namespace partita::guest {
 
-inline constexpr std::uint8_t breakpoint_byte = 0xcc;
+using processor::breakpoint_byte;
 
 void start_coverage();
 /// Brings the current thread's memory up to date. Call before it continues.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <processor/guest.hpp>
 #include <protocol/debugger_records.hpp>
 #include <protocol/thread_records.hpp>
 
@@ -11,7 +12,6 @@
 #include "../memory/address_space.hpp"
 #include "../tasks/lifecycle.hpp"
 #include "../tasks/scheduler.hpp"
-#include "breakpoints.hpp"
 #include "position.hpp"
 #include "visits.hpp"
 
@@ -29,12 +29,12 @@ constinit shared_state<debugger_state> debugger;
 
 /// The registers of the current thread during a stop. They are not saved in the thread.
 struct live_registers {
-    const greg_t* general = nullptr;
+    const register_word* general = nullptr;
     const char* vectors = nullptr;
 };
 constinit live_registers stopped_registers;
-/// The trap flag of the running thread is the debugger's, and must not be saved.
-constinit bool has_added_trap_flag = false;
+/// The single step of the running thread is the debugger's, and must not be saved.
+constinit bool has_added_step = false;
 
 void stop_thread(const thread& self, stop_reason reason, live_registers registers, int status = 0) {
     stopped_registers = registers;
@@ -43,7 +43,7 @@ void stop_thread(const thread& self, stop_reason reason, live_registers register
                                   .process = self.owner->id,
                                   .real_process = as<std::int32_t>(real(SYS_getpid)),
                                   .thread = self.id,
-                                  .instruction = registers.general[REG_RIP],
+                                  .instruction = registers.general[processor::instruction_register],
                                   .status = status});
     exchange_records_unnoticed();
     stopped_registers = {};
@@ -113,14 +113,12 @@ void start_debugger() {
 }
 
 bool take_debugger_signal(thread& self, const siginfo_t& details, ucontext_t& context) {
-    greg_t* const registers = context.uc_mcontext.gregs;
-    const live_registers live{registers, as<const char*>(context.uc_mcontext.fpregs)};
+    register_word* const registers = registers_in(context);
+    const live_registers live{registers, vectors_in(context).data()};
     const bool is_step = details.si_signo == SIGTRAP && details.si_code == TRAP_TRACE;
     if (is_step && debugger->stops.stepped_thread == self.id) debugger->has_stepped = true;
-    if (std::exchange(has_added_trap_flag, false)) {
-        registers[REG_EFL] &= ~trap_flag;
-        // The instruction `syscall` has copied the flags.
-        if (details.si_signo == SIGSYS) registers[REG_R11] &= ~trap_flag;
+    if (std::exchange(has_added_step, false)) {
+        end_single_step(details, registers);
         if (is_step) return true;
     }
     if (debugger->stops.is_attached == 0) return false;
@@ -129,25 +127,25 @@ bool take_debugger_signal(thread& self, const siginfo_t& details, ucontext_t& co
         stop_thread(self, stop_reason::tick, live);
         return true;
     }
-    if (details.si_signo != SIGTRAP || details.si_code != SI_KERNEL ||
-        std::ranges::count(debugger->breakpoints, registers[REG_RIP] - 1) == 0)
-        return false;
-    --registers[REG_RIP];
+    const long address = breakpoint_address(details, context);
+    if (address == 0 || std::ranges::count(debugger->breakpoints, address) == 0) return false;
+    registers[processor::instruction_register] = address;
     stop_thread(self, stop_reason::breakpoint, live);
     return true;
 }
 
-void leave_for_debugger(thread& self, greg_t* registers, const char* vectors, bool is_scheduled) {
+void leave_for_debugger(thread& self, register_word* registers, const char* vectors,
+                        bool is_scheduled) {
     if (is_scheduled) self.owner->carrier->real_id = as<int>(real(SYS_getpid));
     // The vDSO is code of the guest kernel, so a step leads through it.
     const bool ends_step = debugger->stops.stepped_thread == self.id &&
                            (is_scheduled || debugger->has_stepped) &&
-                           registers[REG_RIP] < kernel_address;
+                           registers[processor::instruction_register] < kernel_address;
     if (ends_step || (is_scheduled && debugger->stops.at_calls != 0))
         stop_thread(self, ends_step ? stop_reason::step : stop_reason::call, {registers, vectors});
-    if (debugger->stops.stepped_thread != self.id || has(registers[REG_EFL], trap_flag)) return;
-    registers[REG_EFL] |= trap_flag;
-    has_added_trap_flag = true;
+    if (debugger->stops.stepped_thread != self.id || has_single_step(registers)) return;
+    begin_single_step(registers);
+    has_added_step = true;
 }
 
 }  // namespace partita::guest

@@ -16,6 +16,6 @@ void start_debugger();
 bool take_debugger_signal(thread&, const siginfo_t&, ucontext_t&);
 /// Call last before the thread continues, with a copy of its registers. `is_scheduled`: it has
 /// passed the scheduler since it last ran.
-void leave_for_debugger(thread&, greg_t* registers, const char* vectors, bool is_scheduled);
+void leave_for_debugger(thread&, register_word* registers, const char* vectors, bool is_scheduled);
 
 }  // namespace partita::guest

@@ -153,7 +153,8 @@ std::vector<goroutine> goroutines_of(const process& owner, const protocol::go_la
         const auto is_inside = [&](long it) { return it >= begin && it < end; };
         long pointer = value_at(address + layout.goroutine_context + layout.context_stack);
         for (const thread* const each : owner.threads) {
-            if (is_inside(each->registers[REG_RSP])) pointer = each->registers[REG_RSP];
+            if (is_inside(each->registers[processor::stack_register]))
+                pointer = each->registers[processor::stack_register];
         }
         // One that stops the world has that status too, with the reason of its last wait.
         const bool waits = status == waiting && value_at(address + layout.goroutine_thread) == 0;

@@ -4,6 +4,7 @@
 #include <map>
 
 #include <partita/text/hash.hpp>
+#include <processor/guest.hpp>
 
 #include "../base/heap.hpp"
 #include "../base/user_memory.hpp"
@@ -86,7 +87,7 @@ bool needs_traced_round(spin_state& spin) {
 /// Tells the simulator that the thread's time no longer is that of a fast computer.
 void report_pause(thread& self, const ucontext_t& context, bool is_tentative) {
     // The thread's registers are saved again before they are next used.
-    std::ranges::copy(context.uc_mcontext.gregs, self.registers.begin());
+    std::copy_n(registers_in(context), self.registers.size(), self.registers.begin());
     send_position(self);
     send(protocol::work_paused{self.number, is_tentative});
 }
@@ -114,7 +115,7 @@ void pause_work(thread& self, const protocol::code_point& point, const ucontext_
     // Where work takes time anyway, such a pause is nothing that could excuse a failure.
     if (pauses == 1 && !machine().has_work_time) report_pause(self, context, true);
     if (pauses <= pauses_max && may_be_released(self, false)) return;
-    report_loop({context.uc_mcontext.gregs, protocol::position_registers},
+    report_loop({registers_in(context), protocol::position_registers},
                 {.counts = 1, .site = protocol::loop_kind::unpaused});
 }
 
@@ -122,10 +123,11 @@ void pause_work(thread& self, const protocol::code_point& point, const ucontext_
 
 std::uint64_t state_of(const ucontext_t& context) {
     // Code without optimisation keeps its variables there, partly below the stack pointer.
-    constexpr long red_zone_bytes = 128;
-    const greg_t* const registers = context.uc_mcontext.gregs;
+    const register_word* const registers = registers_in(context);
     std::array<std::uint64_t, 48> stack{};
-    (void)copy_from_user(stack.data(), registers[REG_RSP] - red_zone_bytes, sizeof stack);
+    (void)copy_from_user(stack.data(),
+                         registers[processor::stack_register] - processor::red_zone_bytes,
+                         sizeof stack);
     std::uint64_t hash = 0;
     for (std::size_t index = 0; index < protocol::position_registers; ++index)
         hash = mix_bits(hash ^ as<std::uint64_t>(registers[index]));
@@ -214,6 +216,18 @@ bool trace_turn(thread& self, long address, bool has_stepped) {
     if (!notices_step(address)) return true;
     turn.steps = round_steps_max;
     return false;
+}
+
+/// `registers` may be those of an earlier step, but a loop's callers stay the same.
+void report_loop(std::span<const register_word> registers, protocol::loop_found report) {
+    thread& self = this_thread();
+    std::ranges::copy(registers, self.registers.begin());
+    report.thread = self.number;
+    (void)copy_from_user(&report.first_bytes, registers[processor::instruction_register],
+                         sizeof report.first_bytes);
+    send_position(self);
+    send(report);
+    halt();
 }
 
 void leave_loop(thread& self) {

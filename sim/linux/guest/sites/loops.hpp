@@ -36,15 +36,15 @@ std::uint64_t state_of(const ucontext_t&);
 bool may_be_released(const thread&, bool has_changed_memory);
 /// Whether a stall or a slow disk holds up another thread of its process.
 bool has_held_sibling(const thread&);
+/// Ends the trial. `registers` are those of the current thread in its loop.
+[[noreturn]] void report_loop(std::span<const register_word> registers, protocol::loop_found);
 
-// ---- finding a loop; see loop_probe.cpp ----
+// ---- finding a loop, which each processor does in its own way ----
 
 inline constexpr long tick_interval = 20 * millisecond;
 
 /// Whether the program would notice a single step over the instruction, or it is not its own.
 bool notices_step(long address);
-/// Ends the trial. `registers` are those of the current thread in its loop.
-[[noreturn]] void report_loop(std::span<const greg_t> registers, protocol::loop_found);
 
 /// Call for each real SIGPROF that has interrupted the program's own code.
 void on_tick(ucontext_t&);

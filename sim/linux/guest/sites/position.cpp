@@ -13,7 +13,7 @@ namespace partita::guest {
 
 // Reads whole pages until one is not mapped.
 std::string top_of_stack(const thread& target) {
-    const long pointer = target.registers[REG_RSP];
+    const long pointer = target.registers[processor::stack_register];
     constexpr long bytes_max = 16 << 10;
     std::string bytes;
     while (std::ssize(bytes) < bytes_max) {

@@ -19,16 +19,20 @@ struct dump_state {
 };
 constinit shared_state<dump_state> dump;
 
-/// The stack below the red zone gets an empty text, and a return address of 0.
+/// The stack below the red zone gets the text. The function returns to the address 0.
 void call_with_empty_text(thread& self, long function) {
-    constexpr long red_zone_bytes = 128;
     constexpr long alignment = 16;
-    const long text = (self.registers[REG_RSP] - red_zone_bytes - alignment) & -alignment;
-    const long top = text - as<long>(sizeof(long));
-    for (const long each : {text, top}) (void)user<long>{each}.write(0);
-    self.registers[REG_RDI] = text;
-    self.registers[REG_RSP] = top;
-    self.registers[REG_RIP] = function;
+    register_word& top = self.registers[processor::stack_register];
+    const long text = top = (top - processor::red_zone_bytes - alignment) & -alignment;
+    (void)user<long>{text}.write(0);
+    if (processor::link_register) {
+        self.registers[*processor::link_register] = 0;
+    } else {
+        top -= long{sizeof(long)};
+        (void)user<long>{top}.write(0);
+    }
+    self.registers[processor::argument_registers.front()] = text;
+    self.registers[processor::instruction_register] = function;
 }
 
 [[noreturn]] void end_dump(const thread& self) {

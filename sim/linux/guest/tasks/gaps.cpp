@@ -19,7 +19,9 @@ constexpr long call_numbers = 512;
 struct row_index {
     row_index() {
         for (const protocol::table_section* const section : protocol::call_table) {
-            for (const table_row& row : section->rows) add(row);
+            for (const table_row& row : section->rows) {
+                if (row.exists()) add(row);
+            }
         }
     }
     void add(const table_row& row) {
@@ -98,10 +100,10 @@ long missing(std::string_view part, long result) {
     return missing(row_family::call, this_thread().call.number, part, result);
 }
 
-long withhold_call(std::string_view reason) {
+long withhold_call(std::string_view reason, long error) {
     report_gap(find_row(row_family::call, this_thread().call.number)->name, reason,
                {.is_harmless = 1, .is_withheld = 1});
-    return -ENOSYS;
+    return error;
 }
 
 void report_harmless(std::string_view subject, std::string_view explanation) {

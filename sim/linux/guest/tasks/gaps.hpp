@@ -27,9 +27,9 @@ long missing(row_family, long key, std::string_view part, long result);
 /// The same for the row of the current system call.
 long missing(std::string_view part, long result);
 
-/// Reports that the current call is refused although most computers have it, and returns -ENOSYS.
+/// Reports that the current call is refused although most computers have it, and returns `error`.
 /// That is no gap, because Linux can be built without it.
-long withhold_call(std::string_view reason);
+long withhold_call(std::string_view reason, long error);
 
 /// Reports something that differs from Linux but cannot change a verdict.
 void report_harmless(std::string_view subject, std::string_view explanation);

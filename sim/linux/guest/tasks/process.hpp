@@ -180,7 +180,7 @@ struct thread {
     background_work* work = nullptr;  ///< set for a worker, which has the id of its submitter
     phase state = phase::waiting;
     std::string name;
-    std::array<greg_t, NGREG> registers{};
+    processor::register_set registers{};
     vector_state vector_registers;
     long thread_pointer = 0;
     bool is_fresh_fork =

@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <bit>
 
-#include "../base/user_memory.hpp"
+#include <processor/guest.hpp>
+
 #include "lifecycle.hpp"
 #include "scheduler.hpp"
 
@@ -18,20 +19,6 @@ constexpr signal_set ignored_by_default =
     signal_bit(SIGCHLD) | signal_bit(SIGURG) | signal_bit(SIGWINCH) | signal_bit(SIGCONT);
 constexpr signal_set stopping =
     signal_bit(SIGSTOP) | signal_bit(SIGTSTP) | signal_bit(SIGTTIN) | signal_bit(SIGTTOU);
-
-/// On the program's stack during its handler.
-struct signal_frame {
-    long return_address;
-    /// The C library's ucontext_t is longer than that of the kernel, which ends with the mask.
-    struct {
-        unsigned long flags;
-        long link;
-        stack_t stack;
-        mcontext_t machine;
-        signal_set mask;
-    } context;
-    siginfo_t details;
-};
 
 const signal_action& action_of(const process& owner, int signal) {
     return owner.actions[as<std::size_t>(signal)];
@@ -118,46 +105,14 @@ long kill_process(process& target, const siginfo_t& details) {
 }
 
 long push_frame(thread& self, const signal_action& action, const siginfo_t& details) {
-    constexpr long red_zone = 128;
-    constexpr long vector_alignment = 64;
-    constexpr long stack_alignment = 16;
-    long top = self.registers[REG_RSP] - red_zone;
-    const bool was_on_stack = is_on_signal_stack(self);
-    if (has(action.flags, SA_ONSTACK) && self.signal_stack.ss_size != 0 && !was_on_stack)
+    long top = self.registers[processor::stack_register] - processor::red_zone_bytes;
+    signal_context context{self.signal_stack, self.mask_after_call.value_or(self.mask)};
+    if (is_on_signal_stack(self)) {
+        context.stack.ss_flags = SS_ONSTACK;
+    } else if (has(action.flags, SA_ONSTACK) && self.signal_stack.ss_size != 0) {
         top = as<long>(self.signal_stack.ss_sp) + as<long>(self.signal_stack.ss_size);
-    const std::span<const char> state = self.vector_registers.bytes();
-    const long vectors = (top - std::ssize(state)) & -vector_alignment;
-    // As after a call instruction, the return address lies just below an aligned address.
-    const long address = ((vectors - long{sizeof(signal_frame)}) & -stack_alignment) - 8;
-
-    signal_frame frame{action.restorer, {}, details};
-    frame.context.stack = self.signal_stack;
-    if (was_on_stack) frame.context.stack.ss_flags = SS_ONSTACK;
-    frame.context.machine.fpregs = as<fpregset_t>(vectors);
-    frame.context.mask = self.mask_after_call.value_or(self.mask);
-    std::ranges::copy(self.registers, frame.context.machine.gregs);
-    TRY(copy_to_user(vectors, state.data(), state.size()));
-    TRY(user<signal_frame>{address}.write(frame));
-
-    self.vector_registers.reset_for_handler();
-    constexpr long direction_flag = 0x400;
-    self.registers[REG_EFL] &= ~direction_flag;
-    self.registers[REG_RIP] = action.handler;
-    self.registers[REG_RSP] = address;
-    self.registers[REG_RAX] = 0;
-    self.registers[REG_RDI] = details.si_signo;
-    self.registers[REG_RSI] = address + long{offsetof(signal_frame, details)};
-    self.registers[REG_RDX] = address + long{offsetof(signal_frame, context)};
-    return 0;
-}
-
-long pop_frame(thread& self) {
-    const auto context = TRY(user<decltype(signal_frame::context)>{self.registers[REG_RSP]}.read());
-    if (context.machine.fpregs != nullptr)
-        TRY(self.vector_registers.read_frame(as<long>(context.machine.fpregs)));
-    std::ranges::copy(context.machine.gregs, self.registers.begin());
-    set_mask(context.mask);
-    return 0;
+    }
+    return push_signal_frame(self, top, action, details, context);
 }
 
 }  // namespace
@@ -278,9 +233,10 @@ void deliver_signal(thread& self, const siginfo_t& details) {
 
 void deliver_fault(thread& self, const siginfo_t& details) {
     const int signal = details.si_signo;
-    // abort() falls back on a privileged instruction. Only the simulator sees this status, and it
+    // abort() falls back on an instruction that traps. Only the simulator sees this status, and it
     // must not take the deliberate end for a memory error.
-    if (self.owner->has_ignored_abort && details.si_code == SI_KERNEL) return exit_process(SIGABRT);
+    if (self.owner->has_ignored_abort && (details.si_code == SI_KERNEL || signal == SIGTRAP))
+        return exit_process(SIGABRT);
     if (!has_handler(*self.owner, signal) || has(self.mask, signal_bit(signal)))
         return exit_process(signal);
     // The delivery resets this unless it blocks the signal; a jump would go unnoticed otherwise.
@@ -290,13 +246,17 @@ void deliver_fault(thread& self, const siginfo_t& details) {
 
 long return_from_handler() {
     thread& self = this_thread();
-    if (pop_frame(self) < 0) exit_process(SIGSEGV);
-    return self.registers[REG_RAX];
+    if (auto mask = pop_signal_frame(self); mask.ok()) {
+        set_mask(*mask);
+    } else {
+        exit_process(SIGSEGV);
+    }
+    return self.registers[processor::result_register];
 }
 
 bool is_on_signal_stack(const thread& self) {
-    return as<std::size_t>(self.registers[REG_RSP] - as<long>(self.signal_stack.ss_sp)) <
-           self.signal_stack.ss_size;
+    return as<std::size_t>(self.registers[processor::stack_register] -
+                           as<long>(self.signal_stack.ss_sp)) < self.signal_stack.ss_size;
 }
 
 }  // namespace partita::guest

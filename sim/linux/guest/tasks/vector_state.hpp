@@ -7,14 +7,10 @@
 
 namespace partita::guest {
 
-/// The floating-point and vector registers of a thread, in the layout of a real signal frame. The
-/// processor can save them here and load them from here.
+/// The floating-point and vector registers of a thread, in the layout of a real signal frame. They
+/// are aligned so that the processor can save them here and load them from here.
 class vector_state {
    public:
-    static constexpr std::size_t legacy_bytes = 512;  ///< of fxsave; the header of xsave follows
-    /// fxsave leaves the bytes from here on unused, so Linux describes the rest of the frame there.
-    static constexpr std::size_t layout_offset = 464;
-
     vector_state() = default;
     vector_state(const vector_state& other) { assign(other.bytes()); }
     vector_state& operator=(const vector_state& other) {
@@ -22,25 +18,21 @@ class vector_state {
         return *this;
     }
 
-    void assign(std::span<const char> source);
+    void assign(std::span<const char> source) {
+        if (source.size() != bytes_.size()) {
+            storage_.resize(source.size() + alignment);
+            const long start = (as<long>(storage_.data()) + alignment - 1) & -alignment;
+            bytes_ = {as<char*>(start), source.size()};
+        }
+        if (!source.empty()) __builtin_memcpy(bytes_.data(), source.data(), source.size());
+    }
     [[nodiscard]] std::span<char> bytes() const { return bytes_; }
-    /// The parts that xsave must save, or 0 if the processor has only fxsave.
-    [[nodiscard]] std::uint64_t features() const;
 
-    /// A handler starts with the usual rounding, masked exceptions and an empty x87 stack.
-    void reset_for_handler();
-    /// Reads the state from a signal frame of the program, and clears what the processor would
-    /// refuse to load.
-    long read_frame(long address);
+    static constexpr long alignment = 64;
 
    private:
     std::vector<char> storage_;
     std::span<char> bytes_;  // the aligned part of it
 };
-
-/// The same as vector_state::features(), for the state in a real signal frame.
-std::uint64_t features_of_frame(const char* state);
-/// The state in a real signal frame.
-std::span<char> bytes_of_frame(char* state);
 
 }  // namespace partita::guest

@@ -29,7 +29,7 @@ std::string_view index_block(const mount_point& mount, images::block_place place
     if (!is_new) return entry->second;
     entry->second.resize(place.bytes);
     const long opened =
-        real(SYS_open, join_path(mount.origin, images::index_file).c_str(), O_RDONLY);
+        real(SYS_openat, AT_FDCWD, join_path(mount.origin, images::index_file).c_str(), O_RDONLY);
     if (opened < 0 || real(SYS_pread64, *real_file(opened), entry->second.data(), place.bytes,
                            place.offset) != std::ssize(entry->second))
         reach_limit("image: the index of an image cannot be read from the cache");
@@ -145,7 +145,8 @@ class container_files final : public file_system {
     result<inode_pointer> find_on_computer(const std::string& path) {
         const std::string original = real_path(path);
         struct stat status {};
-        const long error = real(SYS_lstat, original.c_str(), &status);
+        const long error =
+            real(SYS_newfstatat, AT_FDCWD, original.c_str(), &status, AT_SYMLINK_NOFOLLOW);
         if (error != 0) return error == -EACCES || error == -ENOTDIR ? -ENOENT : error;
         send(protocol::input_used{}, original);
         unsigned mode = status.st_mode | S_IWUSR;

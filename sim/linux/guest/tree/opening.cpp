@@ -7,7 +7,7 @@
 namespace partita::guest::tree {
 namespace {
 
-constexpr int large_file_flag = 0100000;  // O_LARGEFILE, which glibc defines as 0
+using processor::large_file_flag;
 constexpr int unnamed_flag = O_TMPFILE & ~O_DIRECTORY;
 constexpr int path_flags = O_PATH | O_DIRECTORY | O_NOFOLLOW;
 /// The flags that F_GETFL reports.

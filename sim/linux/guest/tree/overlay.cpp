@@ -87,7 +87,8 @@ class overlay final : public file_system {
         if (is_within(protocol::working_directory, path))
             return make_image(path, image_attributes(S_IFDIR | 0755));
         struct stat status {};
-        const long error = real(SYS_lstat, original.c_str(), &status);
+        const long error =
+            real(SYS_newfstatat, AT_FDCWD, original.c_str(), &status, AT_SYMLINK_NOFOLLOW);
         const bool is_mount_point = path == "/run" || path == "/dev/shm";
         if (is_mount_point && (error != 0 || !S_ISDIR(status.st_mode)))
             return make_image(path, image_attributes(S_IFDIR | S_ISVTX | ACCESSPERMS));
@@ -155,7 +156,7 @@ class overlay final : public file_system {
 
 result<std::vector<listed_entry>> list_real_directory(const std::string& original) {
     std::vector<listed_entry> entries;
-    const long opened = real(SYS_open, original.c_str(), O_DIRECTORY | O_NOFOLLOW);
+    const long opened = real(SYS_openat, AT_FDCWD, original.c_str(), O_DIRECTORY | O_NOFOLLOW);
     if (opened == -ENOENT) return entries;
     const real_file directory(TRY(check_real_descriptor(opened)));
     alignas(dirent64) char buffer[2 * page_bytes];
@@ -178,7 +179,8 @@ long describe_real_file(inode& image, const std::string& original, const struct 
         image.pages.add(0, image.size);
     } else if (image.is_link()) {
         char target[PATH_MAX];
-        const long size = TRY(real(SYS_readlink, original.c_str(), target, sizeof target));
+        const long size =
+            TRY(real(SYS_readlinkat, AT_FDCWD, original.c_str(), target, sizeof target));
         image.link_target.assign(target, as<std::size_t>(size));
     }
     return 0;
@@ -187,7 +189,7 @@ long describe_real_file(inode& image, const std::string& original, const struct 
 long file_system::open_image(const inode& image) {
     const std::string original = real_path(image.origin);
     send(protocol::input_used{.is_read = 1}, original);
-    return real(SYS_open, original.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
+    return real(SYS_openat, AT_FDCWD, original.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
 }
 
 long open_bytes(std::string_view bytes) {
@@ -210,7 +212,7 @@ void substitute_file(std::string path, file_substitute substitute) {
 
 std::string read_machine_file(const char* path) {
     std::string text;
-    const long opened = real(SYS_open, path, O_RDONLY | O_NONBLOCK);
+    const long opened = real(SYS_openat, AT_FDCWD, path, O_RDONLY | O_NONBLOCK);
     if (opened < 0) return text;
     const real_file file(opened);
     char buffer[page_bytes];

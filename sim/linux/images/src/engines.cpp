@@ -17,6 +17,8 @@
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
 
+#include "../../processor/facts.hpp"
+
 namespace partita::images {
 namespace {
 
@@ -126,7 +128,8 @@ shared_image copied_by_skopeo(const std::string& name, const std::string& manife
     const work_directory work(key);
     if (shared_image present = recall(key)) return present;
     report_progress("pulling " + name);
-    word_list words{"skopeo", "copy", "--override-os=linux", "--override-arch=amd64"};
+    word_list words{"skopeo", "copy", "--override-os=linux",
+                    "--override-arch=" + std::string(processor::image_name)};
     if (is_on_loopback(name)) words.emplace_back("--src-tls-verify=false");
     run_or_refuse(words + word_list{registry_reference(name), "dir:" + work.path().string()});
     shared_image result = unpack(read_skopeo_directory(work.path()), name);
@@ -298,7 +301,7 @@ shared_image pulled_image(const std::string& name) {
     if (manifest) refuse("no engine has it, and skopeo cannot get it: " + manifest->complaint());
     std::string complaint;
     for (const engine& each : engines()) {
-        word_list pull{each.program, "pull", "--platform", "linux/amd64"};
+        word_list pull{each.program, "pull", "--platform", own_platform()};
         if (each.is_of_containers && is_on_loopback(name)) pull.emplace_back("--tls-verify=false");
         const auto outcome = run_tool(pull + word_list{name});
         shared_image result =

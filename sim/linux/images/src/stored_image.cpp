@@ -59,19 +59,18 @@ std::string platform_of(const json_reader& object) {
     return text_under(object, "os") + "/" + text_under(object, "architecture");
 }
 
-constexpr std::string_view own_platform = "linux/amd64";
-
 /// Returns the digest of the first one that is for our platform, or that names none. Attestations
 /// have the platform unknown/unknown.
 std::string select_platform(const std::vector<json_reader>& manifests) {
     std::vector<std::string> others;
     for (const json_reader& each : manifests) {
         const auto platform = member_of(each, "platform");
-        if (!platform || platform_of(*platform) == own_platform) return each["digest"].text();
+        if (!platform || is_own_platform(platform_of(*platform))) return each["digest"].text();
         others.push_back(shown(platform_of(*platform)));
     }
-    refuse(others.empty() ? "its index has no image"
-                          : "found the platforms " + joined(others) + ", expected linux/amd64");
+    refuse(others.empty()
+               ? "its index has no image"
+               : "found the platforms " + joined(others) + ", expected " + own_platform());
 }
 
 /// `text` is a manifest, or an index that leads to one.
@@ -250,8 +249,9 @@ stored_image read_archive(const std::filesystem::path& file, const std::string& 
 
 image parse_configuration(const std::string& json) {
     return read_document(json, "its configuration", [&](const json_reader& root) {
-        if (platform_of(root) != own_platform)
-            refuse("found the platform " + shown(platform_of(root)) + ", expected linux/amd64");
+        if (!is_own_platform(platform_of(root)))
+            refuse("found the platform " + shown(platform_of(root)) + ", expected " +
+                   own_platform());
         image result{.digest = digest_of(json),
                      .directory = {},
                      .date = date_in(text_under(root, "created"))};

@@ -21,7 +21,7 @@ struct stored_image {
 };
 
 // `tag` selects one of several images, and may be empty if there is only one. Of several
-// platforms, they select linux/amd64. They verify the digests of all but the layers.
+// platforms, they select our own. They verify the digests of all but the layers.
 
 [[nodiscard]] stored_image read_layout(const std::filesystem::path& directory,
                                        const std::string& tag);

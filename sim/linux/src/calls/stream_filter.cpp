@@ -1,6 +1,8 @@
 // As many proxies do, this one closes a connection of HTTP/1 after an error of its own. So it needs
 // to know where a request begins, but not where it ends.
 
+#include <algorithm>
+
 #include "call_filter.hpp"
 #include "requests/decoder.hpp"
 
@@ -17,6 +19,20 @@ std::string error_reply_text(std::uint16_t status, bool has_body) {
 /// `100 Continue` precedes the real reply, unlike `101 Switching Protocols`.
 bool is_interim_reply(std::string_view bytes) {
     return bytes.starts_with("HTTP/1.1 1") && !bytes.starts_with("HTTP/1.1 101");
+}
+
+/// The size of the interim replies with which the bytes begin; all of them if one is incomplete.
+std::size_t interim_bytes_in(std::string_view bytes) {
+    std::size_t size = 0;
+    while (is_interim_reply(bytes.substr(size))) {
+        const std::size_t line = std::min(bytes.find("\n\r\n", size), bytes.find("\n\n", size));
+        size = line == bytes.npos ? bytes.size() : bytes.find('\n', line + 1) + 1;
+    }
+    return size;
+}
+
+bool ends_head(std::string_view bytes) {
+    return bytes.ends_with("\n\r\n") || bytes.ends_with("\n\n");
 }
 
 class stream_filter final : public call_filter {
@@ -45,13 +61,16 @@ class stream_filter final : public call_filter {
     }
 
     std::optional<relayed_bytes> from_program(std::string_view bytes) override {
+        const std::string_view interim = bytes.substr(0, take_interim(bytes));
+        const bool has_reply = interim.size() < bytes.size();
         if (!failure_) {
-            if (phase_ == phase::in_body && !is_interim_reply(bytes)) phase_ = phase::before_head;
+            if (phase_ == phase::in_body && has_reply) phase_ = phase::before_head;
             return std::nullopt;
         }
         if (hides_end() && !has_hang()) return relayed_bytes{};
-        if (is_interim_reply(bytes)) return relayed_bytes{.to_caller = std::string(bytes)};
-        return has_hang() ? relayed_bytes{} : answer();
+        relayed_bytes result = has_reply && !has_hang() ? answer() : relayed_bytes{};
+        result.to_caller.insert(0, interim);
+        return result;
     }
 
     [[nodiscard]] bool hides_end() const override { return has_answered_ || has_hang(); }
@@ -66,6 +85,16 @@ class stream_filter final : public call_filter {
 
     [[nodiscard]] bool is_rejected() const {
         return failure_ && failure_->fault == proxy_fault::reject;
+    }
+
+    /// Returns how many of the program's next bytes belong to interim replies.
+    [[nodiscard]] std::size_t take_interim(std::string_view bytes) {
+        if (interim_.empty() && !is_interim_reply(bytes)) return 0;
+        const std::size_t earlier = interim_.size();
+        const std::size_t size = interim_bytes_in(interim_ += bytes);
+        if (size < interim_.size() || ends_head(interim_) || size > requests::buffer_bytes_max)
+            interim_.clear();
+        return size - earlier;
     }
 
     void follow_request(std::string_view bytes) {
@@ -91,7 +120,8 @@ class stream_filter final : public call_filter {
     }
 
     phase phase_ = phase::before_head;
-    std::string head_;  // the part of the next request that has arrived, until it is complete
+    std::string head_;     // the part of the next request that has arrived, until it is complete
+    std::string interim_;  // the same for an interim reply
     std::optional<call_failure> failure_;
     bool has_had_request_ = false;
     bool is_head_request_ = false;

@@ -11,19 +11,24 @@
 namespace partita::detail {
 namespace {
 
-// Indices in protocol::thread_position, and the numbers that DWARF has for the same registers.
-constexpr std::size_t frame_pointer_index = 10;
-constexpr std::size_t stack_pointer_index = 15;
-constexpr std::size_t instruction_index = 16;
-constexpr int dwarf_frame_pointer = 6;
-constexpr int dwarf_stack_pointer = 7;
-
-/// How to find the caller's frame. The return address is the last word of that frame.
+/// How to find the caller's frame.
 struct unwind_rule {
     bool uses_frame_pointer = false;
     std::uint64_t frame_offset = 0;
-    std::optional<std::uint64_t> saved_frame_pointer;  ///< relative to the caller's stack pointer
+    // Both are relative to the caller's stack pointer.
+    std::optional<std::uint64_t> saved_frame_pointer;
+    std::optional<std::uint64_t> saved_return_address;
 };
+
+std::optional<std::uint64_t> saved_offset(Dwarf_Frame* frame, int dwarf_register) {
+    std::array<Dwarf_Op, 3> buffer{};
+    Dwarf_Op* steps = nullptr;
+    std::size_t count = 0;
+    const bool is_saved =
+        dwarf_frame_register(frame, dwarf_register, buffer.data(), &steps, &count) == 0 &&
+        count == 2 && steps[1].atom == DW_OP_plus_uconst;
+    return is_saved ? std::optional(steps[1].number) : std::nullopt;
+}
 
 template <typename Value>
 using allocated = std::unique_ptr<Value, void (*)(void*)>;
@@ -53,14 +58,14 @@ class debug_tables {
         Dwarf_Op* steps = nullptr;
         std::size_t count = 0;
         if (dwarf_frame_cfa(raw, &steps, &count) != 0 || count != 1 || steps->atom != DW_OP_bregx ||
-            (steps->number != dwarf_frame_pointer && steps->number != dwarf_stack_pointer))
+            (steps->number != processor::dwarf_frame_register &&
+             steps->number != processor::dwarf_stack_register))
             return std::nullopt;
-        unwind_rule rule{steps->number == dwarf_frame_pointer, steps->number2, std::nullopt};
-        std::array<Dwarf_Op, 3> buffer{};
-        if (dwarf_frame_register(raw, dwarf_frame_pointer, buffer.data(), &steps, &count) == 0 &&
-            count == 2 && steps[1].atom == DW_OP_plus_uconst)
-            rule.saved_frame_pointer = steps[1].number;
-        return rule;
+        return unwind_rule{
+            .uses_frame_pointer = steps->number == processor::dwarf_frame_register,
+            .frame_offset = steps->number2,
+            .saved_frame_pointer = saved_offset(raw, processor::dwarf_frame_register),
+            .saved_return_address = saved_offset(raw, processor::dwarf_return_register)};
     }
 
     /// `shop.cpp:12`; empty without debugging information, or outside the user's code.
@@ -175,7 +180,9 @@ stack_frame frame_at(const code_file& file, std::uint64_t address) {
 
 }  // namespace
 
-std::uint64_t thread_position::instruction() const { return header.registers[instruction_index]; }
+std::uint64_t thread_position::instruction() const {
+    return header.registers[processor::instruction_register];
+}
 
 const thread_position::range* thread_position::range_at(std::uint64_t address) const {
     const auto it = std::ranges::find_if(ranges, [&](const range& each) {
@@ -199,7 +206,7 @@ std::string place_at(const thread_position& position, std::uint32_t first_bytes)
 
 std::vector<stack_frame> call_stack(const thread_position& position) {
     constexpr std::size_t frames_max = 24;
-    const std::uint64_t top = position.header.registers[stack_pointer_index];
+    const std::uint64_t top = position.header.registers[processor::stack_register];
     const auto word_at = [&](std::uint64_t address) {
         std::uint64_t word = 0;
         if (position.stack.size() >= sizeof word &&
@@ -209,7 +216,7 @@ std::vector<stack_frame> call_stack(const thread_position& position) {
     };
     std::uint64_t next = position.instruction();
     std::uint64_t stack_pointer = top;
-    std::uint64_t frame_pointer = position.header.registers[frame_pointer_index];
+    std::uint64_t frame_pointer = position.header.registers[processor::frame_register];
     std::vector<stack_frame> frames;
     while (frames.size() < frames_max) {
         const auto [file, address] = locate(position, next);
@@ -226,7 +233,16 @@ std::vector<stack_frame> call_stack(const thread_position& position) {
             (rule->uses_frame_pointer ? frame_pointer : stack_pointer) + rule->frame_offset;
         if (rule->saved_frame_pointer)
             frame_pointer = word_at(stack_pointer + *rule->saved_frame_pointer);
-        next = word_at(stack_pointer - sizeof next) - 1;  // inside the call instruction
+        if (rule->saved_return_address) {
+            next = word_at(stack_pointer + *rule->saved_return_address);
+        } else if (!processor::link_register) {
+            next = word_at(stack_pointer - sizeof next);
+        } else if (frames.size() == 1) {
+            next = position.header.registers[*processor::link_register];
+        } else {
+            break;
+        }
+        --next;  // inside the call instruction
     }
     return frames;
 }

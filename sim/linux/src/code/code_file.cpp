@@ -17,6 +17,7 @@
 #include <partita/text/hash.hpp>
 #include <partita/text/number.hpp>
 
+#include "../../processor/facts.hpp"
 #include "go_names.hpp"
 #include "machine/machine_files.hpp"
 
@@ -78,7 +79,7 @@ void add_symbols(const elf_section& table, function_list& functions) {
 }
 
 /// Stripped files keep the tables for exceptions, which have an entry for each function. Compilers
-/// for x86-64 write its start as a 32-bit distance, followed by its length.
+/// write its start as a 32-bit distance, followed by its length.
 ///
 /// The entry of a signal frame is left out. Unwinders look up the byte before a return address, so
 /// C libraries begin the entry of the code to which handlers return one byte early. Decoding from
@@ -115,7 +116,7 @@ void add_imports(const elf_section& relocations,
         GElf_Sym symbol{};
         if (gelf_getrela(relocations.data, index, &entry) == nullptr) continue;
         const auto type = GELF_R_TYPE(entry.r_info);
-        if ((type == R_X86_64_JUMP_SLOT || type == R_X86_64_GLOB_DAT) &&
+        if (std::ranges::count(processor::import_relocations, type) != 0 &&
             gelf_getsym(symbols->data, static_cast<int>(GELF_R_SYM(entry.r_info)), &symbol) !=
                 nullptr)
             imports[entry.r_offset] =
@@ -123,7 +124,8 @@ void add_imports(const elf_section& relocations,
     }
 }
 
-/// Returns null unless it is an ELF file for x86-64.
+}  // namespace
+
 Elf* map_elf(const std::string& path) {
     const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
     if (file < 0) return nullptr;
@@ -131,14 +133,13 @@ Elf* map_elf(const std::string& path) {
     Elf* const elf = elf_begin(file, ELF_C_READ_MMAP, nullptr);
     GElf_Ehdr header{};
     const bool is_valid = elf != nullptr && elf_cntl(elf, ELF_C_FDREAD) == 0 &&
-                          gelf_getehdr(elf, &header) != nullptr && header.e_machine == EM_X86_64;
+                          gelf_getehdr(elf, &header) != nullptr &&
+                          header.e_machine == processor::elf_machine;
     ::close(file);
     if (is_valid) return elf;
     elf_end(elf);
     return nullptr;
 }
-
-}  // namespace
 
 const code_file* code_file::open(const std::string& real_file, std::int64_t bytes) {
     using identity = std::tuple<std::string, std::int64_t, std::int64_t, std::int64_t>;

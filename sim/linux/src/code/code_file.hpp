@@ -26,8 +26,8 @@ class code_file {
         bool is_of_sanitizer = false;  ///< of a runtime that is linked into the file
     };
 
-    /// Returns null unless the real file is an x86-64 ELF file of this size. So a file that a
-    /// program has written during the trial has no places. Each file is read once per thread.
+    /// Returns null unless the real file is for this processor and has this size. So a file that
+    /// a program has written during the trial has no places. Each file is read once per thread.
     [[nodiscard]] static const code_file* open(const std::string& real_file, std::int64_t bytes);
     /// The same for any path and size.
     [[nodiscard]] static const code_file* open(const std::string& path);
@@ -114,6 +114,9 @@ class code_file {
     mutable std::string build_name_;
     mutable std::optional<std::vector<const function*>> own_functions_;
 };
+
+/// Returns null unless it is an ELF file for this processor. Pass the result to elf_end().
+[[nodiscard]] Elf* map_elf(const std::string& path);
 
 /// `0x1c`.
 [[nodiscard]] std::string offset_text(std::uint64_t);

@@ -5,6 +5,8 @@
 
 #include <partita/processes/code_map.hpp>
 
+#include "uncontrolled.hpp"
+
 namespace partita::detail {
 namespace {
 
@@ -14,17 +16,11 @@ const std::string& point_records_of(const code_file& file, const std::string& pa
     auto& [cached_file, records] = cache[path];
     if (std::exchange(cached_file, &file) == &file) return records;
     const code_map map = map_code(path, recorded_coverage.value());
-    std::string offsets;
-    for (const std::uint64_t address : map.points) {
-        const auto offset = static_cast<std::uint32_t>(file.offset_of(address).value());
-        offsets.append(reinterpret_cast<const char*>(&offset), sizeof offset);
-    }
-    records.clear();
-    for (std::size_t done = 0; done < offsets.size(); done += protocol::data_bytes_max) {
-        protocol::append_record(records, protocol::coverage_points{},
-                                std::string_view(offsets).substr(done, protocol::data_bytes_max));
-    }
-    return records;
+    std::vector<std::uint32_t> offsets;
+    offsets.reserve(map.points.size());
+    for (const std::uint64_t address : map.points)
+        offsets.push_back(static_cast<std::uint32_t>(file.offset_of(address).value()));
+    return records = offset_records(offsets);
 }
 
 }  // namespace

@@ -1,10 +1,9 @@
 #include "program_threads.hpp"
 
-#include <sys/syscall.h>
-
 #include <algorithm>
 #include <array>
 #include <cstring>
+#include <filesystem>
 
 #include <partita/runtime/progress.hpp>
 #include <partita/text/duration.hpp>
@@ -14,6 +13,7 @@
 #include "machine/guest_process.hpp"
 #include "output/job_output.hpp"
 #include "runtime_stacks.hpp"
+#include "uncontrolled.hpp"
 
 namespace partita::detail {
 namespace {
@@ -31,10 +31,10 @@ std::string place_of_point(std::uint32_t point) {
 /// A thread without a rival races only with its own timers and with I/O. Their order is decided
 /// where it waits for them, so a stall elsewhere shows little more.
 bool is_wait_for_events(const protocol::point_visit& report) {
-    constexpr std::array calls{SYS_epoll_wait,    SYS_epoll_pwait, SYS_epoll_pwait2,
-                               SYS_poll,          SYS_ppoll,       SYS_select,
-                               SYS_pselect6,      SYS_nanosleep,   SYS_clock_nanosleep,
-                               SYS_io_uring_enter};
+    constexpr std::array<long, 10> calls{SYS_epoll_wait,    SYS_epoll_pwait, SYS_epoll_pwait2,
+                                         SYS_poll,          SYS_ppoll,       SYS_select,
+                                         SYS_pselect6,      SYS_nanosleep,   SYS_clock_nanosleep,
+                                         SYS_io_uring_enter};
     return report.code == 0 && report.point != protocol::start_point &&
            std::ranges::count(calls, report.point / 2) != 0;
 }
@@ -248,6 +248,12 @@ std::vector<stack_frame> program_threads::take_stack() {
 void program_threads::end_at_loop(context& self, const protocol::loop_found& report) {
     const std::string place = place_at(position_, report.first_bytes);
     const std::string where = stack_text(take_stack());
+    const std::string thread =
+        report.thread == 0 ? "a thread" : "thread " + std::to_string(report.thread);
+    if (report.is_hang == 0 && !processor::has_single_steps)
+        cannot_simulate("loop bound: " + thread + " loops without system calls" + where +
+                        ", and Partita cannot pause such a loop on " +
+                        std::string(processor::name));
     const auto earlier = std::ranges::find(program_.loops, place, &loop_site::place);
     const auto kind = static_cast<std::uint8_t>(report.site);
     const bool is_repeated = earlier != program_.loops.end() && earlier->kind == kind &&
@@ -269,8 +275,6 @@ void program_threads::end_at_loop(context& self, const protocol::loop_found& rep
                             .first_thread = static_cast<std::uint8_t>(first_thread)});
         cannot_simulate("loop bound: a thread loops without system calls" + where);
     }
-    const std::string thread =
-        report.thread == 0 ? "a thread" : "thread " + std::to_string(report.thread);
     if (report.is_hang == 0)
         cannot_simulate("loop bound: " + thread + " loops in code that can have no site" + where);
     if (report.is_waiting != 0)
@@ -307,6 +311,9 @@ void program_threads::apply(context& self, const protocol::record& next, std::in
         coverage_.add(next.as<protocol::point_entered>());
     } else if (next.is<protocol::describe_coverage>()) {
         sink(coverage_.describe(next));
+    } else if (next.is<protocol::describe_uncontrolled>()) {
+        sink(uncontrolled_records(std::string(next.data),
+                                  next.as<protocol::describe_uncontrolled>().file_bytes));
     } else if (next.is<protocol::describe_code>()) {
         describe_code(next, sink);
     } else if (next.is<protocol::code_range>()) {
@@ -349,5 +356,9 @@ void partita::prepare_places(const std::string& executable) {
     const detail::code_file* const file = detail::code_file::open(executable);
     if (file == nullptr) return;
     (void)detail::sites_in(*file);
+    std::error_code ignored;
+    const std::filesystem::path path = std::filesystem::canonical(executable, ignored);
+    (void)detail::uncontrolled_records(
+        path, static_cast<std::int64_t>(std::filesystem::file_size(path, ignored)));
     (void)detail::go_layout_of(*file, 0);
 }

@@ -9,12 +9,12 @@
 namespace partita {
 namespace {
 
-void for_each_row([[maybe_unused]] const auto& visit) {
-#ifdef __x86_64__
+void for_each_row(const auto& visit) {
     for (const protocol::table_section* const section : protocol::call_table) {
-        for (const protocol::table_row& row : section->rows) visit(section->title, row);
+        for (const protocol::table_row& row : section->rows) {
+            if (row.exists()) visit(section->title, row);
+        }
     }
-#endif
 }
 
 }  // namespace
@@ -34,6 +34,10 @@ std::vector<call_support> supported_calls() {
     });
     return all;
 }
+
+std::string_view processor_name() { return processor::name; }
+
+bool has_single_steps() { return processor::has_single_steps; }
 
 std::string detail::system_call_name(long number) {
     static const auto names = [] {

@@ -4,9 +4,9 @@
 
 namespace partita::detail {
 
-/// Guests run with the instruction rdtsc forbidden. A switch between a process that may use it and
-/// one that may not costs as much as the rest of an exchange, at least in a virtual machine. While
-/// this exists, a worker process therefore forbids it too, and emulates it for its own clock.
+/// Guests may not read the processor's counter. On some processors, a switch between a process that
+/// may and one that may not costs as much as the rest of an exchange. While this exists, a worker
+/// process there forbids it too, and emulates it for its own clock.
 class forbidden_cycle_counter {
    public:
     /// Has no effect outside worker processes. Requires: no other one exists.
@@ -16,10 +16,10 @@ class forbidden_cycle_counter {
     ~forbidden_cycle_counter();
 
    private:
-    bool is_forbidden_ = false;
+    [[maybe_unused]] bool is_forbidden_ = false;
 };
 
-/// Reads the real monotonic clock without that instruction.
+/// Reads the real monotonic clock even while that is forbidden.
 [[nodiscard]] std::chrono::nanoseconds real_time();
 
 }  // namespace partita::detail

@@ -20,10 +20,6 @@
 
 namespace partita::detail {
 
-#ifndef __x86_64__
-std::string_view guest_image() { return {}; }
-#endif
-
 std::string take_text(std::string_view& data) {
     std::string text(data.substr(0, data.find('\0')));
     data.remove_prefix(std::min(data.size(), text.size() + 1));

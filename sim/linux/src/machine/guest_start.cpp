@@ -115,9 +115,21 @@ std::string early_death_text(int signal) {
     if (signal == SIGXFSZ) return start_failure_text(start_step::write_file, EFBIG);
     if (signal == SIGSEGV)
         return "this system cannot load the guest kernel at its address, 0x7ff000000000; use "
-               "x86-64 Linux itself or a whole virtual machine, not an emulator of single programs";
+               "Linux itself or a whole virtual machine, not an emulator of single programs";
     return "this system ends the guest kernel with " + signal_name(signal) +
            " at its start; allow memfd_create and execveat in the sandbox or the security policy";
+}
+
+/// Only an address that is out of range makes a mapping of no memory fail in this way.
+bool has_kernel_address() {
+    // NOLINTNEXTLINE(performance-no-int-to-ptr): the address is fixed
+    void* const address = reinterpret_cast<void*>(protocol::kernel_address);
+    constexpr int flags = MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE;
+    void* const page = mmap(address, 1, PROT_NONE, flags | MAP_FIXED_NOREPLACE, -1, 0);
+    if (page == MAP_FAILED) return errno != ENOMEM;
+    munmap(page, 1);
+    // A system that does not know the flag takes the address for a hint, and our stack is highest.
+    return page == address || __builtin_frame_address(0) > address;
 }
 
 /// A guest kernel reserves its heap and then reads its configuration. It exits at the end of its
@@ -160,8 +172,16 @@ result<int> spawn_guest(int socket) {
 result<void> check_computer() {
     static std::atomic<bool> has_started_guest = false;
     if (has_started_guest) return {};
-    if (guest_image().empty())
-        return fail(error_code::unsupported, "unchanged programs run only on x86-64 Linux");
+    if (const long bytes = sysconf(_SC_PAGESIZE); bytes != protocol::page_bytes)
+        return fail(error_code::unsupported,
+                    "this system has pages of " + std::to_string(bytes >> 10) +
+                        " KiB, and unchanged programs need 4 KiB; use another kernel");
+    if (!has_kernel_address())
+        return fail(
+            error_code::unsupported,
+            "this system ends the addresses of a program below that of the guest kernel, "
+            "0x7ff000000000, as gVisor and kernels with fewer than 47 bits of addresses do; "
+            "use an ordinary container or a whole virtual machine");
     // A system that allows filters rejects only the null pointer.
     if (prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, nullptr) == 0 || errno != EFAULT)
         return fail(error_code::unsupported,

@@ -31,10 +31,13 @@ std::string host_records(const std::vector<network_host>& hosts, node_id self, s
     for (const network_host& each : std::span(hosts).subspan(first)) {
         std::string names = each.name + '\0';
         for (const std::string& alias : each.aliases) names += alias + '\0';
+        for (const std::string& name : each.docker_names) names += name + '\0';
         protocol::append_record(records,
                                 protocol::add_host{.is_self = each.node == self,
                                                    .address = address_of(hosts, each),
-                                                   .may_move = each.may_move},
+                                                   .may_move = each.may_move,
+                                                   .docker_names = static_cast<std::uint32_t>(
+                                                       each.docker_names.size())},
                                 names);
     }
     return records;

@@ -13,6 +13,7 @@
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 
+#include "../../processor/facts.hpp"
 #include "../../protocol/machine_records.hpp"
 #include "container_launch.hpp"
 #include "guest_process.hpp"
@@ -85,7 +86,7 @@ launch launch_of(const program& target, const machine_files& files,
         start.set(each);
     const std::string messages(protocol::message_file);
     for (const std::string& each : std::vector<std::string>{
-             // rdrand and rdseed cannot be trapped, but these libraries can do without them.
+             // These libraries are faster without the emulation of random instructions.
              "OPENSSL_ia32cap=~0x4000000000000000:~0x40000", "SYSTEMD_RDRAND=0",
              "PARTITA_REPORT=" + messages, "ANTITHESIS_SDK_LOCAL_OUTPUT=" + messages,
              "ANTITHESIS_OUTPUT_DIR=" + std::string(protocol::report_directory),
@@ -160,14 +161,15 @@ std::string simulated_path(const std::string& path) {
 result<void> check_format(const machine_files& files, const std::string& executable,
                           const std::string& name) {
     constexpr std::size_t machine_offset = 18;
-    constexpr char machine_x86_64 = 0x3e;
     constexpr std::size_t header_bytes = 256;  // as many as Linux reads
     std::string start = files.first_bytes(executable, header_bytes);
     start.resize(header_bytes);
-    if (start.starts_with("\177ELF\2") && start[machine_offset] == machine_x86_64) return {};
+    if (start.starts_with("\177ELF\2") &&
+        static_cast<std::uint8_t>(start[machine_offset]) == processor::elf_machine)
+        return {};
     if (!start.starts_with("#!")) {
-        return fail(error_code::bad_input,
-                    shown(name) + " is neither a script with #! nor an x86-64 executable");
+        return fail(error_code::bad_input, shown(name) + " is neither a script with #! nor an " +
+                                               std::string(processor::name) + " executable");
     }
     // As on Linux, a carriage return is a part of the name.
     std::string interpreter = start.substr(2);
@@ -247,10 +249,13 @@ std::string configuration_records(const program& target, const machine_files& fi
                             .traces_calls = target.traces_calls,
                             .reports_limits = target.notes_limits,
                             .is_first = mode.is_first,
+                            .is_patient = target.is_patient,
                             .processors = target.processors,
                             .hang_ms = static_cast<std::uint32_t>(program_hang_time.count()),
                             .memory_bytes_max = static_cast<std::int64_t>(target.memory_bytes_max),
                             .is_debugged = mode.is_debugged,
+                            .has_docker_rules = target.has_docker_rules,
+                            .controls_instructions = target.controls_instructions,
                             .has_async_io = target.has_async_io,
                             .has_report_symbols = target.has_report_symbols,
                             .has_selection = !target.selection.empty(),

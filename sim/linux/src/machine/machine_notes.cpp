@@ -15,7 +15,7 @@ void note_gap(context& self, const protocol::record& next, const program& target
     program_gap gap;
     for (std::string* const text : {&gap.program, &gap.call, &gap.text}) *text = take_text(data);
     const auto record = next.as<protocol::gap>();
-    if (record.is_withheld != 0) warnings.add_withheld_call(gap.program, gap.call);
+    if (record.is_withheld != 0) warnings.add_withheld_call(gap.program, gap.call, gap.text);
     if (record.is_harmless == 0) {
         self.note(gap);
     } else if (target.notes_limits) {

@@ -427,7 +427,7 @@ class process_actor::session final : public machine_port,
     [[nodiscard]] protocol::record receive_record() {
         const protocol::record next = watched_ ? watched_->receive() : process_->receive();
         trial_resources* const resources = node_->resources();
-        if (protocol::is_of_coverage(next) || next.is<protocol::describe_go>() ||
+        if (protocol::is_bookkeeping(next) || next.is<protocol::describe_go>() ||
             resources == nullptr)
             return next;
         detail::count_work(next, node_->id(), *resources);

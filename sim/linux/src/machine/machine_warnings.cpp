@@ -74,8 +74,9 @@ std::optional<std::chrono::sys_seconds> validity_start_of(const std::string& rea
 
 }  // namespace
 
-void machine_warnings::add_withheld_call(const std::string& program, const std::string& call) {
-    withheld_.emplace(program, call);
+void machine_warnings::add_withheld_call(const std::string& program, const std::string& call,
+                                         const std::string& reason) {
+    withheld_.emplace(program, call + ", which Partita " + reason);
 }
 
 void machine_warnings::add_read_file(std::string_view real_file, std::chrono::sys_seconds date) {
@@ -87,8 +88,7 @@ std::vector<std::string> machine_warnings::refusals() const {
     all.reserve(withheld_.size());
     for (const auto& [program, call] : withheld_) {
         all.push_back(program + " called " + call +
-                      ", which Partita refused because of async-io=off. A program that cannot "
-                      "use other calls fails for this reason");
+                      ". A program that cannot use other calls fails for this reason");
     }
     return all;
 }

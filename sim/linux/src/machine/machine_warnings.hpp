@@ -19,7 +19,8 @@ class machine_warnings {
     explicit machine_warnings(machine_files files) : files_(std::move(files)) {}
 
     /// For a call that the machine has refused although most computers have it.
-    void add_withheld_call(const std::string& program, const std::string& call);
+    void add_withheld_call(const std::string& program, const std::string& call,
+                           const std::string& reason);
     /// `date` is that of the machine.
     void add_read_file(std::string_view real_file, std::chrono::sys_seconds date);
 

@@ -20,7 +20,7 @@ TEST(attributes, the_umask_removes_bits_of_new_files) {
 
 TEST(attributes, chmod_sets_all_twelve_bits) {
     create("a");
-    OK(SYS(chmod, "a", 07654));
+    OK(OLD_SYS(chmod, "a", 07654));
     EQ(status("a").st_mode, S_IFREG | 07654);
     OK(SYS(fchmodat, AT_FDCWD, "a", 0400));
     EQ(status("a").st_mode, S_IFREG | 0400);
@@ -45,7 +45,7 @@ TEST(attributes, the_mode_of_a_file_is_checked_when_it_is_opened) {
     FAILS(open("a", O_WRONLY), EACCES);
     FAILS(open("a", O_RDONLY | O_TRUNC), EACCES);
     FAILS(truncate("a", 0), EACCES);
-    OK(SYS(access, "a", R_OK));
+    OK(OLD_SYS(access, "a", R_OK));
     FAILS(SYS(faccessat, AT_FDCWD, "a", W_OK), EACCES);
     FAILS(SYS(faccessat2, AT_FDCWD, "a", X_OK, AT_EACCESS), EACCES);
     FAILS(access("a", 8), EINVAL);
@@ -77,8 +77,8 @@ TEST(attributes, a_user_cannot_give_files_away) {
     const int file = create("a");
     EQ(status(file).st_uid, geteuid());
     EQ(status(file).st_gid, getegid());
-    OK(SYS(chown, "a", geteuid(), getegid()));
-    OK(SYS(lchown, "a", -1, -1));
+    OK(OLD_SYS(chown, "a", geteuid(), getegid()));
+    OK(OLD_SYS(lchown, "a", -1, -1));
     FAILS(SYS(fchown, file, 0, -1), EPERM);
     FAILS(SYS(fchownat, AT_FDCWD, "a", -1, 54321, 0), EPERM);
 }
@@ -137,13 +137,13 @@ TEST(attributes, changes_move_the_modification_time) {
 TEST(attributes, times_can_be_set_in_four_ways) {
     create("a");
     const utimbuf seconds{1, 2};
-    OK(SYS(utime, "a", &seconds));
+    OK(OLD_SYS(utime, "a", &seconds));
     EQ(modified("a"), 2 * second);
     timeval microseconds[] = {{3, 4}, {5, 6}};
-    OK(SYS(utimes, "a", microseconds));
+    OK(OLD_SYS(utimes, "a", microseconds));
     EQ(modified("a"), 5 * second + 6000);
     microseconds[1].tv_sec = 7;
-    OK(SYS(futimesat, AT_FDCWD, "a", microseconds));
+    OK(OLD_SYS(futimesat, AT_FDCWD, "a", microseconds));
     EQ(modified("a"), 7 * second + 6000);
     timespec exact[] = {{0, UTIME_OMIT}, {8, 9}};
     OK(utimensat(AT_FDCWD, "a", exact, 0));

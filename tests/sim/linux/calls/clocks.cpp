@@ -40,7 +40,7 @@ TEST(clocks, all_clocks_advance) {
 TEST(clocks, the_calls_for_the_date_agree) {
     const long before = now(CLOCK_REALTIME_COARSE) / second;
     long stored = 0;
-    const long seconds = SYS(time, &stored);
+    const long seconds = OLD_SYS(time, &stored);
     timeval date{};
     OK(SYS(gettimeofday, &date, nullptr));
     EQ(stored, seconds);
@@ -123,7 +123,7 @@ TEST(clocks, usage_includes_children_that_were_reaped) {
 }
 
 TEST(clocks, alarm_and_the_real_timer_are_the_same) {
-    EQ(SYS(alarm, 1000), 0);
+    EQ(OLD_SYS(alarm, 1000), 0);
     itimerval setting{};
     OK(getitimer(ITIMER_REAL, &setting));
     CHECK(setting.it_value.tv_sec > 0 && setting.it_value.tv_sec <= 1000);
@@ -197,9 +197,9 @@ TEST(clocks, the_state_of_the_clock_can_be_read) {
 }
 
 TEST(clocks, the_cycle_counter_advances) {
-    const auto before = __builtin_ia32_rdtsc();
+    const auto before = read_counter();
     nap();
-    CHECK(__builtin_ia32_rdtsc() > before);
+    CHECK(read_counter() > before);
 }
 
 }  // namespace

@@ -53,11 +53,11 @@ TEST(descriptors, close_on_exec_belongs_to_one_descriptor) {
 
 TEST(descriptors, dup2_closes_its_target) {
     const auto ends = make_pipe();
-    EQ(SYS(dup2, STDIN_FILENO, ends.writer), ends.writer);
+    EQ(OLD_SYS(dup2, STDIN_FILENO, ends.writer), ends.writer);
     EQ(take(ends.reader), "");
-    EQ(SYS(dup2, ends.reader, ends.reader), ends.reader);
-    FAILS(SYS(dup2, closed_descriptor, closed_descriptor), EBADF);
-    FAILS(SYS(dup2, ends.reader, -1), EBADF);
+    EQ(OLD_SYS(dup2, ends.reader, ends.reader), ends.reader);
+    FAILS(OLD_SYS(dup2, closed_descriptor, closed_descriptor), EBADF);
+    FAILS(OLD_SYS(dup2, ends.reader, -1), EBADF);
 }
 
 TEST(descriptors, dup3_refuses_equal_numbers_and_unknown_flags) {
@@ -124,7 +124,7 @@ TEST(descriptors, a_bad_buffer_is_refused) {
     FAILS(SYS(fstat, file, bad_address()), EFAULT);
     FAILS(SYS(readv, file, bad_address(), 1), EFAULT);
     FAILS(open(bad_address(), O_RDONLY), EFAULT);
-    FAILS(SYS(pipe, bad_address()), EFAULT);
+    FAILS(OLD_SYS(pipe, bad_address()), EFAULT);
 }
 
 TEST(descriptors, fionbio_switches_blocking) {

@@ -17,11 +17,11 @@ void create_files(int count) {
 }
 
 TEST(directories, only_an_empty_directory_can_be_removed) {
-    OK(SYS(mkdir, "a/", 0777));
+    OK(OLD_SYS(mkdir, "a/", 0777));
     FAILS(mkdirat(AT_FDCWD, "a", 0777), EEXIST);
     FAILS(mkdir("b/c", 0777), ENOENT);
     create("a/file");
-    FAILS(SYS(rmdir, "a"), ENOTEMPTY);
+    FAILS(OLD_SYS(rmdir, "a"), ENOTEMPTY);
     FAILS(rmdir("a/file"), ENOTDIR);
     FAILS(rmdir("a/."), EINVAL);
     FAILS(unlink("a"), EISDIR);
@@ -101,9 +101,11 @@ TEST(directories, getdents_needs_a_directory_and_enough_space) {
     EQ(take(directory), "EISDIR");
     FAILS(SYS(getdents64, directory, buffer, 8), EINVAL);
     FAILS(SYS(getdents64, create("file"), buffer, page), ENOTDIR);
+#ifdef SYS_getdents
     EQ(SYS(getdents, directory, buffer, page), 48);
     EQ(buffer[23], DT_DIR);  // the old layout has the type in the last byte
     EQ(SYS(getdents, directory, buffer, page), 0);
+#endif
     OK(rmdir("a"));
     FAILS(SYS(getdents64, directory, buffer, page), ENOENT);
 }

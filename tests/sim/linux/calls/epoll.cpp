@@ -17,7 +17,7 @@ int watching(int descriptor, std::uint32_t events) {
 /// All zero if there is no event.
 epoll_event next_event(int poller, int timeout_ms = 0) {
     epoll_event event{};
-    OK(SYS(epoll_wait, poller, &event, 1, timeout_ms));
+    OK(OLD_SYS(epoll_wait, poller, &event, 1, timeout_ms));
     return event;
 }
 
@@ -68,8 +68,8 @@ TEST(epoll, bad_requests_are_refused) {
     FAILS(control(ends.reader, EPOLL_CTL_ADD, ends.writer), EINVAL);
     FAILS(control(poller, EPOLL_CTL_MOD, ends.reader, EPOLLIN | EPOLLEXCLUSIVE), EINVAL);
     epoll_event event{};
-    FAILS(SYS(epoll_wait, poller, &event, 0, 0), EINVAL);
-    FAILS(SYS(epoll_create, 0), EINVAL);
+    FAILS(OLD_SYS(epoll_wait, poller, &event, 0, 0), EINVAL);
+    FAILS(OLD_SYS(epoll_create, 0), EINVAL);
     FAILS(epoll_create1(1), EINVAL);
     EQ(fcntl(epoll_create1(EPOLL_CLOEXEC), F_GETFD), FD_CLOEXEC);
 }
@@ -93,7 +93,7 @@ TEST(epoll, a_removed_interest_reports_nothing) {
 }
 
 TEST(epoll, ready_descriptors_take_turns) {
-    const int poller = OK(SYS(epoll_create, 1));
+    const int poller = OK(OLD_SYS(epoll_create, 1));
     const int counters[] = {eventfd(1, 0), eventfd(1, 0), eventfd(1, 0)};
     for (const int counter : counters) OK(control(poller, EPOLL_CTL_ADD, counter));
     for (int turn = 0; turn < 6; ++turn) EQ(next_event(poller).data.fd, counters[turn % 3]);

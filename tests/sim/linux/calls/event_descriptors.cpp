@@ -34,7 +34,7 @@ TEST(event_descriptors, a_semaphore_eventfd_counts_down) {
 }
 
 TEST(event_descriptors, an_eventfd_wakes_another_process) {
-    const int counter = OK(SYS(eventfd, 0));
+    const int counter = OK(OLD_SYS(eventfd, 0, 0));
     const pid_t child = spawn([&] { EQ(read_count(counter), 7); });
     nap();
     OK(eventfd_write(counter, 7));
@@ -94,7 +94,11 @@ TEST(event_descriptors, a_signalfd_consumes_the_signals_of_its_mask) {
     EQ(ready(signals), POLLIN);
     EQ(take(signals, 8), "EINVAL");
     set = signal_set({SIGUSR1, SIGUSR2});
+#ifdef SYS_signalfd
     EQ(SYS(signalfd, signals, &set, mask_size), signals);
+#else
+    EQ(signalfd(signals, &set, 0), signals);
+#endif
     signalfd_siginfo infos[3];
     EQ(read(signals, infos, sizeof infos), 2 * sizeof infos[0]);
     EQ(infos[0].ssi_signo, SIGUSR1);

@@ -12,42 +12,6 @@ namespace {
 /// Far more than it takes until a call is replaced.
 constexpr int repeats = 600;
 
-/// Returns the sum of what the call has changed in registers, the carry flag and the red zone.
-std::uint64_t changes_of_call(long number, std::uint64_t value) {
-    std::uint64_t changes = 0;
-    asm volatile(R"(
-        sub $128, %%rsp
-        mov %[value], -8(%%rsp)
-        mov %[value], -128(%%rsp)
-        .irp name, rdi, rsi, rdx, r8, r9, r10, r12
-        mov %[value], %%\name
-        .endr
-        movq %[value], %%xmm0
-        movq %[value], %%xmm15
-        stc
-        syscall
-        setnc %b[changes]
-        jmp 1f
-        .byte 0x0f, 0x1f, 0x84, 0, 0, 0, 0, 0
-    1:  movq %%xmm0, %%rax
-        movq %%xmm15, %%rcx
-        .irp place, %%rax, %%rcx, %%rdi, %%rsi, %%rdx, %%r8, %%r9, %%r10, %%r12
-        xor %[value], \place
-        or \place, %[changes]
-        .endr
-        .irp offset, -8, -128
-        mov \offset(%%rsp), %%rax
-        xor %[value], %%rax
-        or %%rax, %[changes]
-        .endr
-        add $128, %%rsp)"
-                 : [changes] "+&r"(changes), "+a"(number)
-                 : [value] "r"(value)
-                 : "rcx", "rdi", "rsi", "rdx", "r8", "r9", "r10", "r11", "r12", "xmm0", "xmm15",
-                   "memory", "cc");
-    return changes;
-}
-
 TEST(frequent_calls, keep_registers_while_threads_switch) {
     std::array<std::uint64_t, 2> changes{};
     const auto yield_often = [&](std::size_t index) {

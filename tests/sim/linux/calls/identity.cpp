@@ -199,7 +199,7 @@ TEST(identity, the_machine_describes_itself) {
     utsname names{};
     OK(uname(&names));
     EQ(names.sysname, "Linux");
-    EQ(names.machine, "x86_64");
+    EQ(names.machine, std::string(machine_name));
     EQ(contents("/proc/sys/kernel/hostname"), names.nodename + std::string("\n"));
     EQ(contents("/proc/sys/kernel/osrelease"), names.release + std::string("\n"));
     struct sysinfo totals {};

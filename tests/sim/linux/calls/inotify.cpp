@@ -81,7 +81,7 @@ TEST(inotify, watches_can_be_changed_and_removed) {
 }
 
 TEST(inotify, a_reader_waits_for_a_single_shot) {
-    const int watcher = OK(SYS(inotify_init));
+    const int watcher = OK(OLD_SYS(inotify_init));
     OK(inotify_add_watch(watcher, ".", IN_CREATE | IN_ONESHOT));
     EQ(ready(watcher), 0);
     auto creator = later([] {

@@ -5,7 +5,7 @@ namespace {
 
 TEST(links, hard_links_share_one_file) {
     const int file = create("a");
-    OK(SYS(link, "a", "b"));
+    OK(OLD_SYS(link, "a", "b"));
     put(file, "abc");
     EQ(status("b").st_ino, status("a").st_ino);
     EQ(status("b").st_nlink, 2);
@@ -27,11 +27,11 @@ TEST(links, bad_hard_links_are_refused) {
 }
 
 TEST(links, a_symbolic_link_stores_its_text) {
-    OK(SYS(symlink, "some/target", "link"));
+    OK(OLD_SYS(symlink, "some/target", "link"));
     EQ(status("link").st_mode, S_IFLNK | 0777);
     EQ(status("link").st_size, 11);
     char text[4];
-    EQ(SYS(readlink, "link", text, sizeof text), 4);
+    EQ(OLD_SYS(readlink, "link", text, sizeof text), 4);
     EQ(readlinkat(AT_FDCWD, "link", text, sizeof text), 4);
     EQ(std::string(text, 4), "some");
     EQ(link_target("."), "EINVAL");
@@ -74,9 +74,9 @@ TEST(links, following_can_be_switched_off) {
     FAILS(open("link", O_NOFOLLOW), ELOOP);
     CHECK(S_ISLNK(status(OK(open("link", O_PATH | O_NOFOLLOW))).st_mode));
     struct stat result {};
-    OK(SYS(stat, "link", &result));
+    OK(OLD_SYS(stat, "link", &result));
     CHECK(S_ISREG(result.st_mode));
-    OK(SYS(lstat, "link", &result));
+    OK(OLD_SYS(lstat, "link", &result));
     CHECK(S_ISLNK(result.st_mode));
     OK(link("link", "same"));
     OK(linkat(AT_FDCWD, "link", AT_FDCWD, "followed", AT_SYMLINK_FOLLOW));

@@ -246,9 +246,8 @@ TEST(memory, membarrier_works_after_registration) {
 
 TEST(memory, generated_code_runs) {
     char* start = map(page);
-    // The system call getpid, and a return.
-    constexpr unsigned char code[] = {0xb8, 0x27, 0, 0, 0, 0x0f, 0x05, 0xc3};
-    std::memcpy(start, code, sizeof code);
+    std::memcpy(start, code_of_getpid.data(), sizeof code_of_getpid);
+    __builtin___clear_cache(start, start + sizeof code_of_getpid);
     OK(mprotect(start, page, PROT_READ | PROT_EXEC));
     EQ(reinterpret_cast<int (*)()>(start)(), getpid());
 }
@@ -256,7 +255,9 @@ TEST(memory, generated_code_runs) {
 TEST(memory, hints_and_low_addresses_are_respected) {
     auto* const hint = reinterpret_cast<char*>(0xc0'0000'0000);
     CHECK(mmap(hint, page, read_write, anonymous, -1, 0) == hint);
+#ifdef MAP_32BIT
     CHECK(reinterpret_cast<std::uintptr_t>(map(page, anonymous | MAP_32BIT)) < 1UL << 31);
+#endif
     EQ(map(page, anonymous | MAP_POPULATE | MAP_STACK)[0], 0);
 }
 

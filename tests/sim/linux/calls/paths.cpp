@@ -4,10 +4,10 @@ namespace conformance {
 namespace {
 
 TEST(paths, open_creates_truncates_and_excludes) {
-    FAILS(SYS(open, "a", O_RDONLY), ENOENT);
-    put(OK(SYS(creat, "a", 0600)), "abc");
-    FAILS(SYS(open, "a", O_CREAT | O_EXCL, 0600), EEXIST);
-    EQ(take(OK(SYS(open, "a", O_CREAT, 0777))), "abc");
+    FAILS(OLD_SYS(open, "a", O_RDONLY), ENOENT);
+    put(OK(OLD_SYS(creat, "a", 0600)), "abc");
+    FAILS(OLD_SYS(open, "a", O_CREAT | O_EXCL, 0600), EEXIST);
+    EQ(take(OK(OLD_SYS(open, "a", O_CREAT, 0777))), "abc");
     EQ(status("a").st_mode, S_IFREG | 0600);
     OK(open("a", O_WRONLY | O_TRUNC));
     EQ(status("a").st_size, 0);
@@ -40,7 +40,7 @@ TEST(paths, names_and_paths_have_a_maximum_length) {
 TEST(paths, a_directory_descriptor_follows_a_rename) {
     OK(mkdir("a", 0777));
     const int directory = OK(open("a", O_PATH));
-    OK(SYS(rename, "a", "b"));
+    OK(OLD_SYS(rename, "a", "b"));
     const int file = OK(openat(directory, "file", O_CREAT, 0600));
     EQ(listing("b"), "file");
     FAILS(openat(file, "x", O_RDONLY), ENOTDIR);
@@ -114,7 +114,7 @@ TEST(paths, renameat2_can_keep_or_exchange_the_target) {
 TEST(paths, a_removed_file_stays_usable) {
     const int file = create("a", std::string(2 * page, 'x'));
     FAILS(unlink("a/"), ENOTDIR);
-    OK(SYS(unlink, "a"));
+    OK(OLD_SYS(unlink, "a"));
     FAILS(unlink("a"), ENOENT);
     put(file, "y");
     EQ(status(file).st_nlink, 0);

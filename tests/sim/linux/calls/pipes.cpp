@@ -7,7 +7,7 @@ constexpr long pipe_capacity = 65536;
 
 TEST(pipes, bytes_arrive_in_order_and_then_the_end) {
     int ends[2];
-    OK(SYS(pipe, ends));
+    OK(OLD_SYS(pipe, ends));
     put(ends[1], "ab");
     put(ends[1], "cd");
     EQ(query(ends[0], FIONREAD), 4);
@@ -98,7 +98,7 @@ TEST(pipes, the_capacity_is_a_power_of_two_pages) {
 }
 
 TEST(pipes, opening_a_fifo_waits_for_the_other_side) {
-    OK(SYS(mknod, "fifo", S_IFIFO | 0666, 0));
+    OK(OLD_SYS(mknod, "fifo", S_IFIFO | 0666, 0));
     EQ(status("fifo").st_mode, S_IFIFO | 0644);
     const pid_t child = spawn([] { put(OK(open("fifo", O_WRONLY)), "abc"); });
     EQ(contents("fifo"), "abc");

@@ -19,7 +19,7 @@ TEST(polling, poll_reports_each_entry) {
                         {-1, POLLIN, -1},
                         {closed_descriptor, 0, 0},
                         {create("a"), POLLIN | POLLOUT | POLLPRI, 0}};
-    EQ(SYS(poll, entries, 5, -1), 3);
+    EQ(OLD_SYS(poll, entries, 5, -1), 3);
     EQ(entries[0].revents, 0);
     EQ(entries[1].revents, POLLOUT | POLLWRNORM);
     EQ(entries[2].revents, 0);
@@ -39,14 +39,14 @@ TEST(polling, poll_waits_for_data_or_its_timeout) {
 }
 
 TEST(polling, bad_arguments_are_refused) {
-    FAILS(SYS(poll, bad_address(), 1, 0), EFAULT);
-    FAILS(SYS(poll, nullptr, INT_MAX, 0), EINVAL);
+    FAILS(OLD_SYS(poll, bad_address(), 1, 0), EFAULT);
+    FAILS(OLD_SYS(poll, nullptr, INT_MAX, 0), EINVAL);
     FAILS(ppoll(nullptr, 0, &malformed_time, nullptr), EINVAL);
     timeval negative{-1, 0};
-    FAILS(SYS(select, 0, nullptr, nullptr, nullptr, &negative), EINVAL);
-    FAILS(SYS(select, -1, nullptr, nullptr, nullptr, nullptr), EINVAL);
+    FAILS(OLD_SYS(select, 0, nullptr, nullptr, nullptr, &negative), EINVAL);
+    FAILS(OLD_SYS(select, -1, nullptr, nullptr, nullptr, nullptr), EINVAL);
     fd_set set = descriptor_set({20});
-    FAILS(SYS(select, 21, &set, nullptr, nullptr, nullptr), EBADF);
+    FAILS(OLD_SYS(select, 21, &set, nullptr, nullptr, nullptr), EBADF);
 }
 
 TEST(polling, select_keeps_only_ready_descriptors) {
@@ -57,7 +57,7 @@ TEST(polling, select_keeps_only_ready_descriptors) {
     fd_set readers = descriptor_set({empty.reader, ended.reader, file});
     fd_set writers = descriptor_set({empty.writer, file});
     fd_set urgent = descriptor_set({empty.reader});
-    EQ(SYS(select, file + 1, &readers, &writers, &urgent, nullptr), 4);
+    EQ(OLD_SYS(select, file + 1, &readers, &writers, &urgent, nullptr), 4);
     CHECK(!FD_ISSET(empty.reader, &readers) && FD_ISSET(ended.reader, &readers));
     CHECK(FD_ISSET(empty.writer, &writers) && !FD_ISSET(empty.reader, &urgent));
 }
@@ -66,7 +66,7 @@ TEST(polling, select_and_ppoll_store_the_remaining_time) {
     const auto ends = make_pipe();
     fd_set set = descriptor_set({ends.reader});
     timeval timeout{0, 10'000};
-    EQ(SYS(select, ends.reader + 1, &set, nullptr, nullptr, &timeout), 0);
+    EQ(OLD_SYS(select, ends.reader + 1, &set, nullptr, nullptr, &timeout), 0);
     EQ(timeout.tv_usec, 0);
     CHECK(!FD_ISSET(ends.reader, &set));
     const auto writer = later([&] { put(ends.writer, "x"); });
@@ -79,7 +79,7 @@ TEST(polling, select_and_ppoll_store_the_remaining_time) {
 TEST(polling, a_handler_interrupts_even_with_sa_restart) {
     interrupt_repeatedly(SA_RESTART);
     FAILS(poll(nullptr, 0, -1), EINTR);
-    FAILS(SYS(select, 0, nullptr, nullptr, nullptr, nullptr), EINTR);
+    FAILS(OLD_SYS(select, 0, nullptr, nullptr, nullptr, nullptr), EINTR);
 }
 
 TEST(polling, ppoll_and_pselect_unblock_signals_while_they_wait) {

@@ -28,7 +28,7 @@ long execute(const char* path) { return execl(path, "name", "argument", nullptr)
 
 TEST(processes, a_child_knows_its_parent_and_reports_its_code) {
     const pid_t parent = getpid();
-    const int child = OK(SYS(fork));
+    const int child = OK(OLD_SYS(fork));
     if (child == 0) SYS(exit_group, getppid() == parent && gettid() == getpid() ? 0x107 : 0);
     EQ(finish(child), 7);
     FAILS(wait(nullptr), ECHILD);
@@ -117,7 +117,7 @@ TEST(processes, a_child_can_ask_for_a_signal_when_its_parent_ends) {
 }
 
 TEST(processes, only_a_process_that_leads_no_group_starts_a_session) {
-    EQ(SYS(getpgrp), getpid());
+    EQ(OLD_SYS(getpgrp), getpid());
     FAILS(setsid(), EPERM);
     EQ(run_child([] {
            EQ(getsid(0), getsid(getppid()));
@@ -313,7 +313,7 @@ TEST(processes, a_fatal_signal_ends_a_parent_that_waits_for_vfork) {
     const pid_t parent = spawn([&] {
         if (vfork() != 0) return;
         SYS(write, ends.writer, "x", 1);
-        SYS(pause);
+        OLD_SYS(pause);
         _exit(0);
     });
     take(ends.reader);

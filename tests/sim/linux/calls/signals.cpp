@@ -147,20 +147,16 @@ TEST(signals, a_fault_reports_its_address_and_can_be_repaired) {
 
 TEST(signals, a_handler_can_skip_an_illegal_instruction) {
     set_handler(SIGILL, [](int, siginfo_t*, void* context) {
-        greg_t* registers = static_cast<ucontext_t*>(context)->uc_mcontext.gregs;
-        registers[REG_RIP] += 2;
-        registers[REG_RAX] = 42;
+        skip_illegal_instruction(*static_cast<ucontext_t*>(context), 42);
     });
-    long result = 0;
-    asm volatile("ud2" : "+a"(result));
-    EQ(result, 42);
+    EQ(execute_illegal_instruction(), 42);
 }
 
 TEST(signals, a_read_is_interrupted_or_restarted) {
     const auto ends = make_pipe();
     interrupt_repeatedly();
     EQ(take(ends.reader), "EINTR");
-    FAILS(SYS(pause), EINTR);
+    FAILS(OLD_SYS(pause), EINTR);
     interrupt_repeatedly(SA_RESTART);
     spawn([&] {
         nap();
@@ -306,8 +302,10 @@ TEST(signals, a_stack_overflow_reaches_a_handler_on_another_stack) {
 TEST(signals, division_by_zero_and_breakpoints_raise_signals) {
     for (const int signal : {SIGFPE, SIGTRAP})
         set_handler(signal, [](int, siginfo_t* info, void*) { _exit(info->si_signo); });
+#ifdef __x86_64__  // elsewhere the result is 0
     EQ(run_child([] { asm volatile("div %%ecx" : : "c"(0) : "rax", "rdx"); }), SIGFPE);
-    EQ(run_child([] { asm volatile("int3"); }), SIGTRAP);
+#endif
+    EQ(run_child(hit_breakpoint), SIGTRAP);
 }
 
 TEST(signals, a_handler_can_jump_out_of_a_blocked_call) {

@@ -28,12 +28,12 @@
 #include <string>
 #include <vector>
 
+#include "processor.hpp"
+
 // Helpers of the conformance tests. Each test has its own process and an empty working directory
 // (main.cpp), so it does not clean up. A test asserts only what holds on Linux 5.10 and later, and
 // never an upper bound on time.
 
-/// Makes exactly this system call; the C library often substitutes another.
-#define SYS(name, ...) syscall(SYS_##name __VA_OPT__(, ) __VA_ARGS__)
 // The checks are function calls because they compile much faster than EXPECT_EQ. After a failure,
 // they print `errno`.
 /// Returns the result of a call as an int, and ends the test if the call fails.

@@ -1,4 +1,3 @@
-#include <asm/prctl.h>
 #include <linux/futex.h>
 #include <semaphore.h>
 
@@ -47,9 +46,11 @@ TEST(threads, threads_share_the_process_but_not_their_storage) {
     }).join();
     EQ(own, 0);
     put(file, "x");
+#ifdef SYS_arch_prctl
     void* base = nullptr;
     OK(SYS(arch_prctl, ARCH_GET_FS, &base));
     CHECK(base == __builtin_thread_pointer());
+#endif
 }
 
 TEST(threads, a_process_outlives_its_first_thread) {

@@ -20,4 +20,13 @@ struct call_support {
 /// In the order of the table. Empty on a machine that cannot run programs.
 [[nodiscard]] std::vector<call_support> supported_calls();
 
+/// `x86-64` or `arm64`.
+[[nodiscard]] std::string_view processor_name();
+/// Whether threads can stall at instructions, loops can be paused, and programs can be debugged.
+[[nodiscard]] bool has_single_steps();
+
+/// An executable with a race. It exits with 1 only after a stall at an instruction, or without
+/// single steps at a system call.
+[[nodiscard]] std::string_view planted_race();
+
 }  // namespace partita

@@ -26,6 +26,8 @@ struct network_host {
     std::vector<std::string> aliases{};  ///< hosts may share one
     std::uint32_t address = 0;           ///< IPv4; 0: the Nth host of a list has 10.0.0.N
     bool may_move = false;               ///< see move_host()
+    /// Only the resolver knows these, and only with program::has_docker_rules.
+    std::vector<std::string> docker_names{};
 };
 
 /// Gives the node's host a new address: appends a copy of it, and leaves the old one without a
@@ -91,6 +93,12 @@ struct program {
     bool is_on_host = false;     ///< see container_port
     bool logs_calls = false;     ///< that it serves, in trial_resources::calls
     bool has_report_symbols = true;  ///< otherwise its sanitizer prints only addresses
+    /// Whether instructions such as `rdrand` in its files are replaced, and follow the seed.
+    bool controls_instructions = true;
+    /// As under Docker, io_uring is refused, and each answer of the resolver has a random order.
+    bool has_docker_rules = false;
+    /// Whether a loop that may be finite is reported only once it has outlasted the watchdog.
+    bool is_patient = false;
 };
 
 /// The real file or directory that a path of the program's machine shows at first. It need not
@@ -101,7 +109,7 @@ struct program {
 /// that each program which these commands or their scripts name is the one that the user would get.
 [[nodiscard]] std::string directories_for(const std::vector<std::vector<std::string>>& commands,
                                           const std::string& working_directory);
-/// The features of this processor that a program can learn from `cpuid`: `sse4.2 avx2 ...`.
+/// The features of this processor that a program can learn: `sse4.2 avx2 ...`.
 [[nodiscard]] std::string processor_features();
 
 /// Returns an error if the executable or the user is missing, or this machine cannot simulate it.
@@ -113,7 +121,7 @@ struct program {
 
 /// For application::uncontrolled.
 inline constexpr std::string_view uncontrolled_in_programs =
-    "files that programs read from this machine, the instructions cpuid and rdrand";
+    "files that programs read from this machine, the features of its processor";
 
 /// A note: the program used something that differs from Linux but cannot change a verdict. See
 /// program::notes_limits.

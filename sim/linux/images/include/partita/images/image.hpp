@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <partita/images/index_format.hpp>
@@ -14,6 +15,11 @@
 
 /// Container images, unpacked into a cache; see docs/images.md.
 namespace partita::images {
+
+/// That of this processor: `linux/amd64`.
+[[nodiscard]] std::string own_platform();
+/// Also accepts a variant, as in `linux/arm64/v8`, and the name that Linux has for the processor.
+[[nodiscard]] bool is_own_platform(std::string_view);
 
 /// Docker's HEALTHCHECK. A number that is 0 is not set.
 struct health_check {

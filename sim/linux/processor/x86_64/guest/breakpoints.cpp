@@ -1,18 +1,20 @@
-#include "breakpoints.hpp"
+#include <guest/sites/breakpoints.hpp>
 
 #include <algorithm>
 #include <map>
 #include <optional>
 
-#include "../base/heap.hpp"
-#include "../host/link.hpp"
-#include "../host/machine.hpp"
-#include "../memory/address_space.hpp"
-#include "../tasks/scheduler.hpp"
+#include <guest/base/heap.hpp>
+#include <guest/host/link.hpp>
+#include <guest/host/machine.hpp>
+#include <guest/memory/address_space.hpp>
+#include <guest/sites/coverage.hpp>
+#include <guest/sites/loops.hpp>
+#include <guest/sites/visits.hpp>
+#include <guest/tasks/scheduler.hpp>
 #include "copied_code.hpp"
-#include "coverage.hpp"
-#include "loops.hpp"
-#include "visits.hpp"
+
+#include "trap_flag.hpp"
 
 namespace partita::guest {
 
@@ -229,8 +231,8 @@ std::optional<std::uint8_t> first_byte_of_original(long address) {
         }
     }
     const std::optional<std::uint8_t> byte = search.first_byte();
-    constexpr std::size_t copied_bytes_max = 4'096;
-    if (breakpoints->copied_bytes.size() == copied_bytes_max) breakpoints->copied_bytes.clear();
+    constexpr std::size_t windows_max = 4'096;
+    if (breakpoints->copied_bytes.size() == windows_max) breakpoints->copied_bytes.clear();
     if (byte) breakpoints->copied_bytes.emplace(copy, *byte);
     return byte;
 }

@@ -3,13 +3,14 @@
 // Either way all instructions keep their addresses, so the program and its signal frames see no
 // difference.
 
-#include "call_stubs.hpp"
+#include <guest/memory/call_stubs.hpp>
 
 #include <algorithm>
 #include <optional>
 
-#include "../base/user_memory.hpp"
-#include "address_space.hpp"
+#include <guest/base/user_memory.hpp>
+#include <guest/memory/address_space.hpp>
+#include <guest/memory/code_changes.hpp>
 
 namespace partita::guest {
 namespace {
@@ -69,15 +70,6 @@ std::optional<padding> padding_near(std::string_view page, std::size_t call) {
         if (const auto match = padding_at(page, offset)) return match;
     }
     return std::nullopt;
-}
-
-/// A page that is writable stays so: it has a breakpoint, or the program has asked for that.
-void write_code_bytes(long address, std::string_view bytes, int protection) {
-    if (copy_to_user(address, bytes.data(), bytes.size()) == 0) return;
-    const long page = address & -page_bytes;
-    if (real(SYS_mprotect, page, page_bytes, protection | PROT_WRITE) != 0) return;
-    (void)copy_to_user(address, bytes.data(), bytes.size());
-    real(SYS_mprotect, page, page_bytes, protection);
 }
 
 /// Below an executable at a fixed address, and below the largest stack, above which mmap begins.

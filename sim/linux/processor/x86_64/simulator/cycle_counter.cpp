@@ -1,4 +1,4 @@
-#include "cycle_counter.hpp"
+#include "machine/cycle_counter.hpp"
 
 #include <signal.h>
 #include <sys/prctl.h>
@@ -17,8 +17,7 @@ namespace {
 struct sigaction previous_action {};
 
 /// Returns false if the fault has another cause.
-bool emulate_instruction([[maybe_unused]] ucontext_t& context) {
-#ifdef __x86_64__
+bool emulate_instruction(ucontext_t& context) {
     constexpr int register_bits = 32;
     greg_t* const registers = context.uc_mcontext.gregs;
     // NOLINTNEXTLINE(performance-no-int-to-ptr): a register holds the address
@@ -35,9 +34,6 @@ bool emulate_instruction([[maybe_unused]] ucontext_t& context) {
     if (!is_rdtsc) registers[REG_RCX] = processor;
     registers[REG_RIP] += is_rdtsc ? 2 : 3;
     return true;
-#else
-    return false;
-#endif
 }
 
 void on_fault(int signal, siginfo_t* details, void* context) {

@@ -1,8 +1,16 @@
-#include "program_context.hpp"
+// Moves the processor between the guest kernel and a program, without the real kernel.
 
 #include <asm/hwcap2.h>
 #include <asm/prctl.h>
 #include <elf.h>
+
+#include <algorithm>
+
+#include <guest/calls/dispatch.hpp>
+#include <guest/tasks/gaps.hpp>
+#include <processor/guest.hpp>
+
+#include "vectors.hpp"
 
 // The assembly code below uses these names. Each real process has its own variables.
 extern "C" {
@@ -130,18 +138,38 @@ void load_thread_pointer(long address) {
     }
 }
 
+long control_architecture(int operation, long address) {
+    if (operation == ARCH_GET_FS) return user<long>{address}.write(this_thread().thread_pointer);
+    if (operation == ARCH_SET_GS || operation == ARCH_GET_GS)
+        return missing("the GS base", -EINVAL);
+    if (operation != ARCH_SET_FS) return -EINVAL;
+    if (address < 0 || address >= kernel_address) return -EPERM;
+    this_thread().thread_pointer = address;
+    return 0;
+}
+
 }  // namespace
 
 std::span<char> kernel_stack() { return kernel_stack_bytes; }
 
-void find_processor_features(const long* first_stack) {
-    // The number of arguments, the arguments and the variables precede the auxiliary vector.
-    const long* word = first_stack + 1 + *first_stack + 1;
-    while (*word++ != 0) continue;
-    for (; word[0] != AT_NULL; word += 2) {
-        if (word[0] == AT_HWCAP2) can_write_thread_pointer = has(word[1], HWCAP2_FSGSBASE);
-    }
+void prepare_processor(const long* first_stack) {
+    can_write_thread_pointer = has(real_auxiliary_value(first_stack, AT_HWCAP2), HWCAP2_FSGSBASE);
 }
+
+long offered_capabilities() { return 0; }
+
+register_word* registers_in(ucontext_t& context) { return context.uc_mcontext.gregs; }
+const register_word* registers_in(const ucontext_t& context) { return context.uc_mcontext.gregs; }
+std::span<const char> first_vectors_in(const ucontext_t& context) { return vectors_in(context); }
+
+void save_registers(thread& self, const ucontext_t& context) {
+    self.vector_registers.assign(vectors_in(context));
+    std::ranges::copy(context.uc_mcontext.gregs, self.registers.begin());
+}
+
+void restore_call(thread&, const siginfo_t&) {}
+
+void add_processor_calls() { on(SYS_arch_prctl, control_architecture); }
 
 long direct_entry(void (*handler)()) {
     entry_handler = handler;
@@ -151,14 +179,14 @@ long direct_entry(void (*handler)()) {
 void continue_thread(thread& next, const greg_t* registers) {
     entry_registers = next.registers.data();
     entry_vectors = next.vector_registers.bytes().data();
-    entry_features = next.vector_registers.features();
+    entry_features = vector_features(entry_vectors);
     load_thread_pointer(next.thread_pointer);
     load_registers(registers, entry_vectors, entry_features);
 }
 
 void continue_context(const ucontext_t& context) {
     const char* const vectors = as<const char*>(context.uc_mcontext.fpregs);
-    load_registers(context.uc_mcontext.gregs, vectors, features_of_frame(vectors));
+    load_registers(context.uc_mcontext.gregs, vectors, vector_features(vectors));
 }
 
 }  // namespace partita::guest

@@ -1,8 +1,8 @@
 #include "copied_code.hpp"
 
-#include "../base/abi.hpp"
-#include "../base/user_memory.hpp"
-#include "coverage.hpp"
+#include <guest/base/abi.hpp>
+#include <guest/base/user_memory.hpp>
+#include <guest/sites/coverage.hpp>
 
 namespace partita::guest {
 namespace {

@@ -6,15 +6,17 @@
 
 #include <partita/text/hash.hpp>
 
-#include "../base/user_memory.hpp"
-#include "../host/link.hpp"
-#include "../host/machine.hpp"
-#include "../memory/address_space.hpp"
-#include "../tasks/scheduler.hpp"
-#include "breakpoints.hpp"
-#include "coverage.hpp"
-#include "loops.hpp"
-#include "position.hpp"
+#include <guest/base/user_memory.hpp>
+#include <guest/host/link.hpp>
+#include <guest/host/machine.hpp>
+#include <guest/memory/address_space.hpp>
+#include <guest/sites/breakpoints.hpp>
+#include <guest/sites/coverage.hpp>
+#include <guest/sites/loops.hpp>
+#include <guest/sites/position.hpp>
+#include <guest/tasks/scheduler.hpp>
+
+#include "trap_flag.hpp"
 
 namespace partita::guest {
 namespace {
@@ -112,7 +114,11 @@ bool may_await_compiler(long address) {
 std::optional<loop_kind> site_for_work(const protocol::code_point& point, long address,
                                        bool can_pause) {
     const bool is_new = point.loop_level == 0 || point.loop == loop_kind::awaits_stall;
-    const bool is_long = probe.silent_ticks >=
+    // It then gets the same site as otherwise, so only a finite loop has another trace.
+    const bool is_patient = is_new && machine().is_patient;
+    const bool is_long =
+        is_patient ? is_overdue()
+                   : probe.silent_ticks >=
                          (is_new && may_await_compiler(address) ? long_probe_ticks : working_ticks);
     if (!is_new && point.loop == loop_kind::waits)
         return is_overdue() && can_pause ? std::optional(loop_kind::waits) : std::nullopt;
@@ -123,7 +129,7 @@ std::optional<loop_kind> site_for_work(const protocol::code_point& point, long a
     if (is_new && machine().has_work_time && has_held_sibling(this_thread()) &&
         ((is_long && can_pause) || is_overdue()))
         return loop_kind::awaits_stall;
-    if (!is_overdue())
+    if (!is_overdue() || (is_patient && can_pause))
         return is_new && is_long && can_pause ? std::optional(loop_kind::works) : std::nullopt;
     // Only clock reads and pauses count as processor time. A program that has measured how long
     // the loop takes has seen no time pass, and may have asked for too many rounds.
@@ -222,17 +228,6 @@ void continue_probe(ucontext_t& context) {
 }
 
 }  // namespace
-
-/// `registers` may be those of an earlier step, but a loop's callers stay the same.
-void report_loop(std::span<const greg_t> registers, protocol::loop_found report) {
-    thread& self = this_thread();
-    std::ranges::copy(registers, self.registers.begin());
-    report.thread = self.number;
-    (void)copy_from_user(&report.first_bytes, registers[REG_RIP], sizeof report.first_bytes);
-    send_position(self);
-    send(report);
-    halt();
-}
 
 bool notices_step(long address) {
     std::array<std::uint8_t, 2> code{};

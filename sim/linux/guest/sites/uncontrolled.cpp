@@ -1,0 +1,63 @@
+#include "uncontrolled.hpp"
+
+#include <map>
+
+#include <processor/guest.hpp>
+#include <protocol/thread_records.hpp>
+
+#include "../base/heap.hpp"
+#include "../base/user_memory.hpp"
+#include "../host/link.hpp"
+#include "../host/machine.hpp"
+#include "../memory/code_changes.hpp"
+
+namespace partita::guest {
+namespace {
+
+struct uncontrolled_state {
+    std::map<std::pair<std::string, long>, std::vector<std::uint32_t>> files;  ///< by path and size
+    bool has_replaced = false;
+};
+constinit shared_state<uncontrolled_state> uncontrolled;
+
+const std::vector<std::uint32_t>& uncontrolled_in(const mapping_source& source) {
+    const auto [entry, is_new] = uncontrolled->files.try_emplace({source.name, source.file_bytes});
+    if (!is_new) return entry->second;
+    std::string question;
+    protocol::append_record(question, protocol::describe_uncontrolled{source.file_bytes},
+                            real_path(source.name));
+    ask_for_offsets(question, entry->second);
+    return entry->second;
+}
+
+void control_range(long start, const mapping& range) {
+    constexpr char replacement = as<char>(processor::controlled_byte);
+    for (const std::uint32_t offset : uncontrolled_in(*range.source)) {
+        const long address = start + offset - range.offset;
+        if (address < start || address >= range.end) continue;
+        auto byte = user<std::uint8_t>{address}.read();
+        if (!byte.ok() || *byte != processor::uncontrolled_byte) continue;
+        write_code_bytes(address, {&replacement, 1}, range.protection);
+        uncontrolled->has_replaced = true;
+    }
+}
+
+}  // namespace
+
+void control_new_code() {
+    address_space& memory = *this_process().memory;
+    if (!std::exchange(memory.has_uncontrolled_code, false) || !machine().controls_instructions)
+        return;
+    for (const auto& [start, range] : memory.ranges()) {
+        // The simulator cannot read a file that the trial has written.
+        if (has(range.protection, PROT_EXEC) && range.source && range.source->content &&
+            !range.source->content->is_in_memory() && !range.is_shared())
+            control_range(start, range);
+    }
+}
+
+bool handle_uncontrolled(const siginfo_t& details, ucontext_t& context) {
+    return uncontrolled->has_replaced && emulate_uncontrolled(details, context);
+}
+
+}  // namespace partita::guest
