@@ -38,7 +38,7 @@ spec:
             - |
               case $COMPLETE in *",$JOB_COMPLETION_INDEX,"*) exit 0 ;; esac
               cd "$(mktemp -d)"
-              tar -xzf /campaign/files.tgz
+              tar --no-same-owner -xzf /campaign/files.tgz
               partita campaign shard "$CAMPAIGN" --jobs 1 --out shard.db
               gzip -9n <shard.db | split -b "$PART_BYTES" - shard.part.
               set -- shard.part.*

@@ -60,7 +60,10 @@ std::vector<path> control_groups(const path& root, const std::string& controller
 }
 
 std::optional<memory_figures> memory_of_group(const path& group) {
-    const auto own_limit = number_in_file(group / "memory.max");
+    auto own_limit = number_in_file(group / "memory.max");
+    // Above this one, Linux slows the group down until it hardly runs.
+    if (const auto high = number_in_file(group / "memory.high"))
+        own_limit = std::min(*high, own_limit.value_or(*high));
     const auto limit = own_limit ? own_limit : number_in_file(group / "memory.limit_in_bytes");
     if (!limit) return std::nullopt;
     const std::uint64_t usage =

@@ -32,6 +32,15 @@ TEST_F(computer, without_a_limit_all_memory_counts) {
     EXPECT_EQ(detail::read_memory_figures(root.path()).available_bytes, 6000U * 1024);
 }
 
+TEST_F(computer, the_limit_at_which_a_group_is_slowed_down_counts) {
+    write("proc/self/cgroup", "0::/");
+    write("sys/fs/cgroup/memory.max", "max");
+    write("sys/fs/cgroup/memory.high", "5000");
+    EXPECT_EQ(detail::read_memory_figures(root.path()).limit_bytes, 5000U);
+    write("sys/fs/cgroup/memory.max", "4000");
+    EXPECT_EQ(detail::read_memory_figures(root.path()).limit_bytes, 4000U);
+}
+
 TEST_F(computer, the_limits_of_an_outer_group_count) {
     write("proc/self/cgroup", "0::/pod/job");
     write("sys/fs/cgroup/pod/job/memory.max", "max");
