@@ -1,5 +1,6 @@
 #include <partita/text/duration.hpp>
 #include <partita/trials/scenario.hpp>
+#include <partita/trials/test_parameters.hpp>
 
 #include <cli/command_line/debugging.hpp>
 #include <cli/command_line/run_wrapper.hpp>
@@ -169,8 +170,16 @@ why_subject why_subject_of(const session& invocation, const subject& target,
     return trial;
 }
 
+/// A search cannot wait that long for each loop, and records the sites that it has chosen instead.
+subject with_patience(subject target) {
+    for (parameter& each : target.app.parameters) {
+        if (each.name == loop_search_parameter) each.usual = "late";
+    }
+    return target;
+}
+
 int run_command(const session& invocation, const run_arguments& args) {
-    const subject target = subject_of(invocation, args.trial);
+    const subject target = with_patience(subject_of(invocation, args.trial));
     const bool compares = target.has_expectations();
     const auto [result, is_halted] = wrapped_trial_of(target, args);
     if (is_halted) return report_halted(target, result, args);

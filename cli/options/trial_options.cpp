@@ -248,6 +248,8 @@ subject subject_of(const session& invocation, const trial_options& options) {
     } else if (described != nullptr) {
         target.base.application.parameters[app.file_parameter] = options.target;
     }
+    if (!read)
+        target.base.application.parameters.insert(app.new_defaults.begin(), app.new_defaults.end());
     application unchecked = app;  // check_settings needs all parameters together
     unchecked.check_settings = nullptr;
     const std::vector<setting> flags = settings_for(unchecked, options);

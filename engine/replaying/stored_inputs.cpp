@@ -25,6 +25,7 @@ namespace {
 constexpr const char* files_input = "files";
 constexpr const char* search_path_input = "search-path";
 constexpr const char* processor_input = "processor";
+constexpr const char* architecture_input = "architecture";
 
 std::filesystem::path project_directory(const application& app) {
     return app.file ? std::filesystem::absolute(app.file->path).parent_path() : ".";
@@ -136,6 +137,16 @@ std::string changed_feature(const std::string& stored, const std::string& presen
                               : "is from another vendor");
 }
 
+/// Empty unless it differs.
+std::string changed_architecture(const counterexample& finding,
+                                 const std::map<std::string, std::string>& present) {
+    const auto own = present.find(architecture_input);
+    std::string stored = stored_input(finding, architecture_input);
+    if (stored.empty()) stored = "x86-64";  // the only one up to release 0.5
+    if (own == present.end() || own->second == stored) return "";
+    return "it was found on " + escaped(stored) + ", and this computer has " + own->second;
+}
+
 }  // namespace
 
 std::vector<std::string> features_only_in(const std::string& one, const std::string& other) {
@@ -152,6 +163,8 @@ std::vector<std::string> features_only_in(const std::string& one, const std::str
 std::optional<std::string> lost_features(const application& app, const counterexample& finding,
                                          const schedule& input) {
     const auto present = surroundings_for(app, input);
+    if (const std::string change = changed_architecture(finding, present); !change.empty())
+        return change + ", so the programs run other code";
     const auto processor = present.find(processor_input);
     if (processor == present.end()) return std::nullopt;
     const auto lost = features_only_in(stored_input(finding, processor_input), processor->second);
@@ -280,6 +293,8 @@ std::vector<std::string> changed_inputs(const application& app, const counterexa
     std::vector<std::string> changes{changed_image(finding, images_of(app, input)),
                                      changed_file(app, finding)};
     if (present.empty()) present = finding.inputs;
+    if (std::string change = changed_architecture(finding, present); !change.empty())
+        return {change};
     changes.push_back(
         changed_feature(stored_input(finding, processor_input), present[processor_input]));
     if (const std::string path = stored_input(finding, search_path_input);

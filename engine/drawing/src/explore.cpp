@@ -18,6 +18,7 @@
 #include <partita/trials/system_kind.hpp>
 #include <partita/trials/violation_kinds.hpp>
 
+#include "acted_trials.hpp"
 #include "allowed.hpp"
 #include "shapes.hpp"
 #include "trial_window.hpp"
@@ -58,48 +59,6 @@ std::uint64_t faults_begun(const schedule& input, const trial_report& report) {
     };
     return static_cast<std::uint64_t>(std::ranges::count_if(input.steps, begins_fault) +
                                       std::count(report.met.begin(), report.met.end(), true));
-}
-
-/// The same trial without windows, and without the drawn deviations that have missed their sites.
-/// Most do, and a replay would call them stale.
-std::pair<schedule, trial_report> as_it_acted(const schedule& input, trial_report report,
-                                              const std::optional<schedule>& base) {
-    if (report.met.size() != input.deviations.size()) return {input, std::move(report)};
-    schedule all = with_fixed_ordinals(input, report);
-    schedule plain{std::move(all.application), std::move(all.steps), {}};
-    std::vector<deviation> missed;
-    for (std::size_t index = 0; index < report.met.size(); ++index) {
-        const deviation& line = all.deviations[index];
-        if (!report.met[index] && (!base || std::ranges::count(base->deviations, line) == 0))
-            continue;
-        if (!report.met[index]) missed.push_back(line);
-        plain.deviations.push_back(line);
-    }
-    plain = canonical(std::move(plain));
-    report.met.clear();
-    report.fixed_ordinals.clear();
-    for (const deviation& each : plain.deviations)
-        report.met.push_back(std::ranges::count(missed, each) == 0);
-    return {std::move(plain), std::move(report)};
-}
-
-/// The same trial, with a schedule that names the stalls which it has drawn.
-std::pair<detail::drawn_trial, trial_report> with_named_stalls(detail::drawn_trial trial,
-                                                               trial_report report) {
-    trial.with_odds = trial.schedule;
-    trial.schedule = with_named_events(std::move(trial.schedule), report);
-    report.met.resize(trial.schedule.deviations.size(), true);
-    return {std::move(trial), std::move(report)};
-}
-
-trial_report as_unrepeated(trial_report failed) {
-    failed.verdict = verdict::inconclusive;
-    failed.violation = bound_violation(
-        "failure did not repeat",
-        "this trial fails while it chooses its stalls, but not with only their breakpoints. The "
-        "program may notice breakpoints; otherwise this is a defect of Partita" +
-            explanation_suffix(failed));
-    return failed;
 }
 
 class random_search {
@@ -222,7 +181,8 @@ class random_search {
         std::optional<trial_report> report = run_alone(survey.schedule, wanted::tally);
         if (report && ends_alike(*report, surveyed)) {
             report->tally.places = surveyed.tally.places;
-        } else if (report && !grant(excuse::survey, survey.schedule, surveyed)) {
+        } else if (report && (surveyed.violation.value().kind == unsupported_computer_kind ||
+                              !grant(excuse::survey, survey.schedule, surveyed))) {
             outcome_.add_inconclusive(survey.schedule, surveyed);
         } else if (report && !replace_survey(survey, surveyed, *report)) {
             report.reset();
@@ -276,7 +236,7 @@ class random_search {
         // An excuse of the second run does not cover the failure of the first.
         if (drawn.verdict == verdict::violated && report->verdict != verdict::violated &&
             outcome_.inconclusive == inconclusive)
-            outcome_.add_inconclusive(trial.with_odds.value(), as_unrepeated(drawn));
+            outcome_.add_inconclusive(trial.with_odds.value(), detail::as_unrepeated(drawn));
         is_over_ = is_over_ || (options_.is_over && options_.is_over());
     }
 
@@ -360,7 +320,7 @@ class random_search {
     void take_drawn(const detail::drawn_trial& trial, const trial_report& report) {
         is_surveying_ = is_surveying_ && !is_survey(trial.contents);
         if (draws_stalls(trial.schedule)) {
-            const auto [named, own_report] = with_named_stalls(trial, report);
+            const auto [named, own_report] = detail::with_named_stalls(trial, report);
             return take_drawn(named, own_report);
         }
         if ((is_survey(trial.contents) || trial.with_odds) && report.verdict != verdict::holds) {
@@ -379,7 +339,7 @@ class random_search {
             report.verdict != verdict::holds || !report.excuses.empty() || options_.on_trial;
         if (!is_shown || !trial.shape || options_.is_floor)
             return judge(trial, trial.schedule, report, worth);
-        const auto [plain, own_report] = as_it_acted(trial.schedule, report, options_.base);
+        const auto [plain, own_report] = detail::as_it_acted(trial.schedule, report, options_.base);
         judge(trial, plain, own_report, worth);
     }
 

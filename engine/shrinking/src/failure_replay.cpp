@@ -9,6 +9,7 @@
 #include <partita/trials/neighbourhood.hpp>
 #include <partita/trials/reducer.hpp>
 #include <partita/trials/requests.hpp>
+#include <partita/trials/test_parameters.hpp>
 
 #include "metered_runner.hpp"
 #include "neighbour_search.hpp"
@@ -47,13 +48,13 @@ void treat_as_missed(replay_outcome& replay) {
 /// former default.
 class failure_search {
    public:
-    failure_search(const application& app, const stored_failure& stored, runner& trials,
+    failure_search(const application& app, stored_failure stored, runner& trials,
                    const failure_replay_options& options)
         : app_(app),
-          stored_(stored),
+          stored_(std::move(stored)),
           options_(options),
           reductions_(reductions_of(app)),
-          scope_(reductions_.scope_near(app, stored.schedule)),
+          scope_(reductions_.scope_near(app, stored_.schedule)),
           budget_(options.neighbours_max ? work_allowance::of_trials(*options.neighbours_max)
                                          : scope_.neighbours),
           trials_(trials) {
@@ -66,10 +67,11 @@ class failure_search {
     }
 
     [[nodiscard]] failure_replay run() {
-        const trial_report first = options_.first
-                                       ? *options_.first
-                                       : trials_.run_one({&stored_.schedule, {}, wanted::sites});
+        trial_report first = options_.first
+                                 ? *options_.first
+                                 : trials_.run_one({&stored_.schedule, {}, wanted::sites});
         if (options_.first) trials_.count(stored_.schedule, first);
+        undo_new_pauses(first);
         trials_.remember(stored_.schedule, first);
         first_work_ = first.work;
         add_forms();
@@ -135,6 +137,20 @@ class failure_search {
                    same_failure(*problem, stored_.violation);
         });
         return match == forms_.end() ? nullptr : &*match;
+    }
+
+    /// A slower computer takes a computation for a loop that needs pauses, although the stored
+    /// schedule has none there.
+    void undo_new_pauses(trial_report& first) {
+        if (!first.amendments.contains(std::string(loop_sites_parameter)) ||
+            first.trace_hash == stored_.trace_hash)
+            return;
+        schedule patient = stored_.schedule;
+        if (!patient.application.parameters.emplace(loop_search_parameter, "late").second) return;
+        trial_report report = trials_.run_one({&patient, {}, wanted::sites});
+        if (report.trace_hash == first.trace_hash) return;
+        stored_.schedule = std::move(patient);
+        first = std::move(report);
     }
 
     void add_forms() {
@@ -274,7 +290,7 @@ class failure_search {
     }
 
     const application& app_;
-    const stored_failure& stored_;
+    stored_failure stored_;
     const failure_replay_options& options_;
     const reductions& reductions_;
     nearby_scope scope_;

@@ -1,8 +1,10 @@
 #include "cluster_file.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include <partita/applications/program_nodes.hpp>
+#include <partita/compose/compose.hpp>
 #include <partita/text/assert.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/text/shell_words.hpp>
@@ -34,6 +36,34 @@ result<std::vector<cluster_line>> lines_of_one_program(const std::string& comman
                                   {3, find_keyword("faults"), "", {"stall"}}};
     unmask_words(all, secrets);
     return all;
+}
+
+/// Applies `change` to each copy that a layout has of the host's address.
+void change_address(cluster_layout& cluster, cluster_host& host, const auto& change) {
+    change(host.address);
+    for (cluster_host& each : cluster.hosts) {
+        for (network_host& copy : each.program.hosts) {
+            if (copy.node == host.address.node) change(copy);
+        }
+    }
+}
+
+void keep_addresses(cluster_layout& cluster) {
+    for (cluster_host& each : cluster.hosts) {
+        if (std::exchange(each.gets_new_addresses, false) && !each.plan.may_be_replaced)
+            change_address(cluster, each, [](network_host& it) { it.may_move = false; });
+    }
+}
+
+void add_docker_names(cluster_layout& cluster, const std::string& path) {
+    if (path.empty() || !compose::is_compose_file(path)) return;
+    const result<compose::translation>& project = compose::translate_file(path);
+    if (!project) return;
+    for (cluster_host& each : cluster.hosts) {
+        const auto names = project->docker_names.find(each.address.name);
+        if (names == project->docker_names.end()) continue;
+        change_address(cluster, each, [&](network_host& it) { it.docker_names = names->second; });
+    }
 }
 
 /// A parameter has its value in the lines after its declaration.
@@ -113,6 +143,8 @@ const result<cluster_layout>& cluster_file::layout(const settings& parameters) c
     for (const parameter& each : defaults_.parameters)
         values.push_back(parameters.value(each.name));
     word_list key = values;
+    const bool keeps_addresses = !is_one_program_ && parameters.is(new_addresses_parameter, "off");
+    if (keeps_addresses) key.emplace_back(new_addresses_parameter);
     const std::string& search_path = key.emplace_back(parameters.value(search_path_parameter));
     const std::scoped_lock lock(mutex_);
     if (const auto entry = layouts_.find(key); entry != layouts_.end()) return entry->second;
@@ -140,6 +172,8 @@ const result<cluster_layout>& cluster_file::layout(const settings& parameters) c
         it.search_path = search_path_in(search_path).value_or(it.search_path);
         for (cluster_host& each : it.hosts) each.program.search_path = it.search_path;
         for (auto& [line, target] : it.requirements) target.search_path = it.search_path;
+        if (keeps_addresses) keep_addresses(it);
+        add_docker_names(it, path_);
         return with_checked_programs(std::move(it));
     });
     return layouts_.emplace(std::move(key), std::move(layout)).first->second;

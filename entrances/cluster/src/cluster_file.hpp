@@ -13,6 +13,9 @@
 
 namespace partita::detail {
 
+/// With `off`, containers keep their addresses, as up to release 0.4.
+inline constexpr std::string_view new_addresses_parameter = "new-addresses";
+
 /// A parsed cluster file. Errors have the form `FILE:LINE: message`.
 class cluster_file {
    public:

@@ -64,7 +64,7 @@ std::optional<std::pair<std::string, std::string>> amend_loop_sites(const trace&
         loops = without_tentative_pauses(std::move(loops));
         if (to_text(loops) == old_sites) return std::nullopt;
     }
-    return std::pair(std::string("loop-sites"), to_text(loops));
+    return std::pair(std::string(loop_sites_parameter), to_text(loops));
 }
 
 std::optional<violation> after_loop_pause(const trace& events, const violation& failure,

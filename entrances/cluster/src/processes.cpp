@@ -420,6 +420,11 @@ application cluster_application(const shared_file& file) {
     app.read_requests = make_request_reader;
     app.minor_messages.insert(app.minor_messages.end(), {"start_client", "start_final_clients"});
     app.log_parameter = "logs";
+    app.parameters.push_back(
+        {std::string(new_addresses_parameter),
+         "on",
+         "off: a recreated container keeps its address, which is in /etc/hosts",
+         {"on", "off"}});
     std::ranges::find(app.parameters, processors_parameter, &parameter::name)->usual =
         file->processors();
     std::ranges::find(app.parameters, date_parameter, &parameter::name)->usual =
@@ -509,6 +514,10 @@ result<application> load_file(application_file source) {
     const shared_file& file = *parsed;
     application app = runnable_cluster(file);
     app.file = source;
+    if (compose::is_compose_file(source.path))
+        app.new_defaults.emplace(docker_rules_parameter, "on");
+    if (std::ranges::any_of(file->usual_layout().hosts, &cluster_host::gets_new_addresses))
+        app.former_defaults.emplace(new_addresses_parameter, "off");
     return app;
 }
 
@@ -529,7 +538,8 @@ application single_program() {
         return detail::missing_checks_in(*file, it);
     };
     std::erase_if(app.parameters, [](const parameter& it) {
-        return it.name == "cluster" || it.name == detail::disk_exits_parameter ||
+        return it.name == "cluster" || it.name == detail::new_addresses_parameter ||
+               it.name == detail::disk_exits_parameter ||
                std::ranges::count(detail::setup_parameters(), it.name, &parameter::name) != 0;
     });
     app.parameters.insert(

@@ -2,6 +2,7 @@
 #include <partita/schedules/excuses.hpp>
 
 #include <partita/faults/drawn_stalls.hpp>
+#include <partita/processes/call_support.hpp>
 #include <partita/processes/cut_write.hpp>
 #include <partita/processes/dates.hpp>
 #include <partita/sim/trace.hpp>
@@ -75,19 +76,24 @@ result<void> check_program_settings(const settings& parameters) {
     if (const auto draw = parse_drawn_stalls(parameters.value(drawn_stalls_parameter)); !draw)
         return tl::unexpected(draw.error());
     return check_processors(parameters.value(processors_parameter)).and_then([&] {
-        return parse_loop_sites(parameters.value("loop-sites")).map([](const auto&) {});
+        return parse_loop_sites(parameters.value(loop_sites_parameter)).map([](const auto&) {});
     });
 }
 
 application with_loop_sites(application app) {
-    app.parameters.push_back({"loop-sites", "none",
+    app.parameters.push_back({std::string(loop_sites_parameter), "none",
                               "the sites of loops without system calls; a trial adds them itself"});
+    app.parameters.push_back(
+        {std::string(loop_search_parameter),
+         "auto",
+         "late: a loop that may be finite is paused only after the watchdog, as in `run`",
+         {"auto", "early", "late"}});
     app.amend = detail::amend_loop_sites;
     return app;
 }
 
 std::vector<loop_site> loop_sites_in(const settings& parameters) {
-    return parse_loop_sites(parameters.value("loop-sites")).value();
+    return parse_loop_sites(parameters.value(loop_sites_parameter)).value();
 }
 
 // A cluster file cannot declare a name with a hyphen, so new parameters have one.
@@ -102,6 +108,14 @@ application with_programs(application app) {
          {"limits", "off", "print harmless differences from Linux", {"off", "on"}},
          {"sync-time", "1ms", "how long a thread waits for each sync of the disk"},
          {"async-io", "on", "off: the machines refuse native AIO and io_uring", {"on", "off"}},
+         {"random-instructions",
+          "seeded",
+          "real: instructions such as rdrand are not replaced",
+          {"seeded", "real"}},
+         {std::string(docker_rules_parameter),
+          "off",
+          "on: io_uring is refused, and names are resolved as by Docker",
+          {"off", "on"}},
          {std::string(processors_parameter), "auto",
           "of each machine; auto is 1, but a search of stalls also tries 4"},
          {std::string(start_parameter),
@@ -171,6 +185,9 @@ application with_programs(application app) {
     app.thread_step_in = thread_step_in;
     app.runtime_stacks_in = runtime_stacks_in;
     app.uncontrolled = uncontrolled_in_programs;
+    if (!has_single_steps())
+        app.missing_stalls =
+            "stalls between instructions, which Partita lacks on " + std::string(processor_name());
     app.operations_in = detail::operations_after_ageing;
     app.has_slow_trials = true;
     app.bounds_are_findings = false;
@@ -188,7 +205,8 @@ std::optional<std::string> search_path_in(const std::string& value) {
 
 std::map<std::string, std::string> surroundings_of(const std::string& search_path) {
     return {{std::string(search_path_parameter), search_path.empty() ? "none" : search_path},
-            {"processor", processor_features()}};
+            {"processor", processor_features()},
+            {"architecture", std::string(processor_name())}};
 }
 
 std::map<std::string, std::string> date_surroundings(const settings& parameters) {
@@ -204,6 +222,9 @@ void apply_settings(const settings& parameters, program& target) {
     target.traces_calls = parameters.is("calls", "on");
     target.disk = parameters.is("disk", "posix") ? disk_model::posix : disk_model::ext4;
     target.has_async_io = parameters.is("async-io", "on");
+    target.controls_instructions = parameters.is("random-instructions", "seeded");
+    target.has_docker_rules = parameters.is(docker_rules_parameter, "on");
+    target.is_patient = parameters.is(loop_search_parameter, "late");
     target.notes_limits = parameters.is("limits", "on");
     target.sync_time = parse_duration(parameters.value("sync-time")).value();
     target.processors = processors_in(parameters.value(processors_parameter)).value();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <sstream>
 
+#include <partita/images/image.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
 
@@ -117,9 +118,9 @@ void report_build_keys(machine_lines& lines, const json_reader& build) {
         const std::string name = "build." + std::string(key);
         if (std::ranges::count(passed, key) != 0) continue;
         if (key == "platforms") {
-            const auto is_own = [](const std::string& it) { return it.starts_with("linux/amd64"); };
-            if (std::ranges::none_of(texts_of(value), is_own))
-                lines.report(treatment::refused, name, "expected linux/amd64 among them");
+            if (std::ranges::none_of(texts_of(value), images::is_own_platform))
+                lines.report(treatment::refused, name,
+                             "expected " + images::own_platform() + " among them");
         } else if (std::ranges::count(without_effect, key) != 0) {
             lines.report(treatment::harmless, name, "it does not change the image's files");
         } else {

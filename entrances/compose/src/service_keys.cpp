@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include <partita/images/image.hpp>
 #include <partita/text/encoding.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
@@ -110,8 +111,9 @@ void add_terminal(machine_lines& lines, const json_reader& value) {
 
 void check_platform(machine_lines& lines, const json_reader& value) {
     const std::string platform = lower_case(text_of(value));
-    if (platform != "linux" && platform != "linux/x86_64" && !platform.starts_with("linux/amd64"))
-        lines.report(refused, "platform", "found " + shown(platform) + ", expected linux/amd64");
+    if (platform != "linux" && !images::is_own_platform(platform))
+        lines.report(refused, "platform",
+                     "found " + shown(platform) + ", expected " + images::own_platform());
 }
 
 // ---- its lifecycle ----
@@ -272,7 +274,7 @@ void add_extra_hosts(machine_lines& lines, const json_reader& value) {
 }
 
 /// Other services give it names by `links`. Docker also knows names that contain that of the
-/// project, which is usually the directory's; they are added only if the file uses them.
+/// project, which is usually the directory's; the description has only those that the file uses.
 void add_other_names(machine_lines& lines, const std::string& machine) {
     const project& whole = lines.project;
     const std::string& name = lines.service.name;
@@ -283,14 +285,20 @@ void add_other_names(machine_lines& lines, const std::string& machine) {
         }
     }
     const bool is_replica = lines.service.machines.size() > 1;
-    word_list possible{text_at(whole.root, "name") + "-" + (is_replica ? machine : name + "-1")};
+    const std::string container =
+        text_at(whole.root, "name") + "-" + (is_replica ? machine : name + "-1");
+    word_list possible{container};
     for (const auto& [key, network] : members_of(member(whole.root, "networks"))) {
         for (const std::string& each : {name, text_at(lines.service.keys, "container_name")})
             if (!each.empty()) possible.push_back(each + "." + text_at(network, "name"));
     }
     for (const std::string& each : possible) {
-        if (whole.text.find(each) != std::string_view::npos) lines.aliases.push_back(each);
+        const bool is_used = whole.text.find(each) != std::string_view::npos;
+        (is_used ? lines.aliases : lines.project.result.docker_names[machine]).push_back(each);
     }
+    for (const auto& [key, network] : members_of(member(whole.root, "networks")))
+        lines.project.result.docker_names[machine].push_back(container + "." +
+                                                             text_at(network, "name"));
     lines.aliases.push_back(name);
     std::erase_if(lines.aliases, [&](const std::string& it) {
         return lower_case(it) == machine || lower_case(it) == "localhost";
@@ -383,7 +391,7 @@ constexpr auto keys_not_honoured = std::to_array<other_keys>({
     {"privileged", refused, "a machine has no devices, and cannot change its kernel", "false"},
     {"devices device_cgroup_rules gpus", refused, "a machine has no devices"},
     {"ipc pid", refused, "machines share no processes and no memory", "private shareable"},
-    {"runtime isolation credential_spec", refused, "only Linux programs for x86-64 run",
+    {"runtime isolation credential_spec", refused, "only plain Linux programs run",
      "runc crun default"},
     {"models provider use_api_socket", refused, "it needs a service outside the trial", "false"},
     {"volumes_from", refused, "name the volumes in both services instead"},

@@ -1,6 +1,9 @@
 // `cargo test`, and the programs that `rustc --test` builds.
 
+#include <sys/utsname.h>
+
 #include <algorithm>
+#include <cctype>
 #include <set>
 
 #include <entrances/suites/runners/runner.hpp>
@@ -91,13 +94,14 @@ std::string link_to(const std::filesystem::path& build, const std::string& name)
 }
 
 tool_environment cargo_environment(const word_list& variables) {
-    return {
-        .variables =
-            variables +
-            word_list{std::string("CARGO_TARGET_X86_64_UNKNOWN_LINUX_GNU_RUNNER=") + keeper_name,
-                      std::string("CARGO_TARGET_X86_64_UNKNOWN_LINUX_MUSL_RUNNER=") + keeper_name},
-        .own_prefixes = {"CARGO_PKG_", "CARGO_MANIFEST_", "CARGO_BIN_EXE_",
-                         std::string(rust_harness_mark)}};
+    utsname system{};
+    uname(&system);
+    std::string target = "CARGO_TARGET_" + std::string(system.machine) + "_UNKNOWN_LINUX_";
+    for (char& each : target) each = static_cast<char>(std::toupper(each));
+    return {.variables = variables + word_list{target + "GNU_RUNNER=" + keeper_name,
+                                               target + "MUSL_RUNNER=" + keeper_name},
+            .own_prefixes = {"CARGO_PKG_", "CARGO_MANIFEST_", "CARGO_BIN_EXE_",
+                             std::string(rust_harness_mark)}};
 }
 
 /// The variables and the executable. `name` is one in suite_directory.

@@ -6,6 +6,7 @@ import json
 import os
 import pathlib
 import shutil
+import subprocess
 import unittest.mock
 
 from case import ROOT
@@ -221,6 +222,40 @@ class Searches(ComposeCase):
                    "environment": {"V": "a\n#b"}}}, **{"x-partita": {"client": "a"}})
         expected = "".join(it.replace("$$", "$") + "|" for it in [*words, "a\n#b"])
         self.assertEqual(self.lines(project), ["a " + expected.encode().hex()])
+
+
+class Docker(ComposeCase):
+    """A schedule of release 0.5 lacks `docker-rules=on`, and keeps its meaning."""
+
+    def client(self, program, *words, replicas=2):
+        image = self.image()
+        web = {"image": image, "command": ["httpd", "-f"], "restart": "always", "scale": replicas}
+        user = {"image": image, "command": ["sh", "-c", program], "volumes": [
+            {"type": "bind", "source": os.path.abspath(it), "target": "/" + it} for it in words]}
+        write("old.schedule", "app processes cluster=project.json")
+        return self.project({"web": web, "user": user}, networks={"default": {"name": "shop_net"}},
+                            **{"x-partita": {"client": ["user"]}})
+
+    def test_each_answer_has_its_own_order(self):
+        project = self.client("seq 12 | xargs -I N sh -c 'nslookup -type=a web | grep -m1 "
+                              "Address:.[0-9]*[.]0[.]0[.].$' | sort -u | wc -l | grep -x 1")
+        self.partita("run", project, code=1)
+        self.partita("run", "old.schedule")
+
+    def test_the_names_of_containers_resolve(self):
+        write("visit.sh", "for name in shop-web-1 web.shop_net shop-web-1.shop_net; do",
+              "nslookup -type=a $name || exit 1; done; ! nslookup -type=a other-web-1")
+        for replicas in 1, 2:
+            self.partita("run", self.client("sh /visit.sh", "visit.sh", replicas=replicas))
+            self.partita("run", "old.schedule", code=1)
+
+    def test_a_ring_is_refused_and_a_failure_says_so(self):
+        write("ring.c", "#include <errno.h>", "long syscall(long, ...); char settings[120];",
+              "int main(void) { return syscall(425, 1, settings) < 0 ? errno : 0; }")
+        subprocess.run(["gcc", "-static", "ring.c", "-o", "ring"], check=True)
+        self.assertRegex(self.text("run", self.client("/ring", "ring"), code=1),
+                         "exited with code 1.* called io_uring_setup, .* as Docker does")
+        self.partita("run", "old.schedule")
 
 
 if __name__ == "__main__":

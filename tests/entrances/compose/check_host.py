@@ -20,6 +20,11 @@ class Deployments(ImageCase):
         self.assertNotEqual(old[0], new[0])
         self.assertNotEqual(old[1], new[1])
 
+    def test_an_option_keeps_the_address(self):
+        old, new = self.output("hostname -i", "restart a: always",
+                               steps=[*RECREATE, "--set=new-addresses=off"])
+        self.assertEqual(old, new)
+
     def test_a_default_search_finds_data_outside_a_volume(self):
         for directory, code in ("/tmp", 1), ("/v", 0):
             cluster = self.machines(

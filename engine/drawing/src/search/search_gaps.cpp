@@ -128,6 +128,8 @@ void search_gaps::report(explore_outcome& outcome) const {
         outcome.left_out.emplace_back("all combinations of the declared values; some are drawn");
     if (!skipped_tests_.empty())
         outcome.add_shortfall("the tests that are skipped even without a fault: " + skipped_tests_);
+    if (!space_.app.missing_stalls.empty() && space_.plan.allows(fault_kind::stall))
+        outcome.add_shortfall(space_.app.missing_stalls);
     if (points_.has_overflowed())
         outcome.left_out.emplace_back(
             "a count of all fault points: the sites have too many classes");

@@ -11,6 +11,9 @@
 /// What all applications share whose nodes are unchanged programs.
 namespace partita {
 
+/// See program::has_docker_rules. Each new schedule of a Compose file turns it on.
+inline constexpr std::string_view docker_rules_parameter = "docker-rules";
+
 /// Adds the parameters of a machine (see docs/cluster-files.md), the formats of a process_actor's
 /// notes, and the rule that a failure after a program_gap is inconclusive; see also
 /// despite_gaps().

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -39,6 +40,9 @@ struct translation {
 
     /// The values of variables and secrets. The text has marks in their place.
     secret_values secrets{};
+    /// By machine: further names that Docker resolves. They depend on the project's directory, so
+    /// the text lacks them.
+    std::map<std::string, std::vector<std::string>> docker_names{};
 
     /// The first refusal with its remedy, if there is one.
     [[nodiscard]] std::optional<std::string> refusal() const;

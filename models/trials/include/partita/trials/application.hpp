@@ -379,6 +379,10 @@ struct application {
     /// Parameters whose default used to be a stricter model, with that value. It is tried for a
     /// counterexample that was stored under the former default.
     std::map<std::string, std::string> former_defaults;
+    /// Each new schedule has these values. A written one without them keeps its meaning.
+    std::map<std::string, std::string> new_defaults;
+    /// The stalls that this computer cannot inject, and why; empty if there are none.
+    std::string missing_stalls;
     /// For properties that only its programs know. Returns the one with this name, or nothing if
     /// none can have it.
     std::function<std::optional<property>(const std::string& name)> named_property;

@@ -20,6 +20,8 @@ inline constexpr std::string_view no_success_kind = "no operation of a client su
 inline constexpr std::string_view untested_store_kind = "store not tested";
 /// The kind of a trial whose tests keep failing after its faults.
 inline constexpr std::string_view failed_rerun_kind = "test does not pass again";
+/// The kind of one that needs what this computer forbids, such as a breakpoint.
+inline constexpr std::string_view unsupported_computer_kind = "unsupported computer";
 /// The kind of one that exits with goroutines that can never continue.
 inline constexpr std::string_view goroutine_leak_kind = "goroutine leak";
 
