@@ -23,10 +23,11 @@ set_target_properties(
                                RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 target_link_libraries(partita_program PRIVATE partita_program_main)
 add_dependencies(partita_product partita_program)
-if(PARTITA_INSTALL AND NOT CMAKE_CROSSCOMPILING)
+if(PARTITA_INSTALL AND (CMAKE_CROSSCOMPILING_EMULATOR OR NOT CMAKE_CROSSCOMPILING))
     add_custom_command(
         TARGET partita_program POST_BUILD VERBATIM
-        COMMAND ${CMAKE_COMMAND} -Dprogram=$<TARGET_FILE:partita_program>
+        COMMAND ${CMAKE_COMMAND}
+                "-Dprogram=$<JOIN:${CMAKE_CROSSCOMPILING_EMULATOR};$<TARGET_FILE:partita_program>,;>"
                 -Dshare=${PROJECT_BINARY_DIR}/share
                 -P ${PROJECT_SOURCE_DIR}/cmake/PartitaManual.cmake)
 endif()

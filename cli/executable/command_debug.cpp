@@ -20,6 +20,7 @@
 #include <engine/explaining/disks/recorded_trial.hpp>
 #include <engine/replaying/replaying.hpp>
 #include <engine/wording/outcome_text.hpp>
+#include <partita/processes/call_support.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/runtime/trial_resources.hpp>
 #include <partita/text/legible.hpp>
@@ -239,6 +240,9 @@ int debug_trial(const session& invocation, const debug_arguments& args) {
         throw failure(trial.app.name + " consists of actors: use gdb --args " + invocation.program +
                       " replay " + args.target + " --until EVENT");
     }
+    if (!has_single_steps())
+        throw failure("debug: Partita has no debugger for programs on " +
+                      std::string(processor_name()) + "; use `why`, or `replay --trace`");
     std::ranges::for_each(trial.notices, complain);
     const outcome first = run_isolated(trial.app, trial.schedule, isolation);
     refuse_bad_input(first);

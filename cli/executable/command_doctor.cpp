@@ -30,6 +30,7 @@
 #include <partita/workers/isolation.hpp>
 
 #include "compose_keys.hpp"
+#include "computer_check.hpp"
 #include "program_commands.hpp"
 
 namespace partita::cli {
@@ -119,7 +120,6 @@ PARTITA_PARTIAL_MESSAGE(row_report, subject, name, level, gap, error, note)
 
 void print_table(bool is_json) {
     const std::vector<call_support> rows = supported_calls();
-    if (rows.empty()) throw failure("unchanged programs run only on x86-64 Linux");
     if (!is_json) return print(table_as_markdown(rows));
     std::vector<row_report> reports;
     reports.reserve(rows.size());
@@ -214,9 +214,10 @@ struct doctor_report {
     std::optional<std::vector<std::string>> notes;
     std::optional<std::map<std::string, std::string>> images;  ///< their digests, by machine
     std::optional<compose_report> compose;
+    std::string computer;
 };
 PARTITA_MESSAGE(doctor_report, verdict, ending, threads, simulated, absent, rows, levels, gaps,
-                crashes, limits, files, uncontrolled, notes, images, compose)
+                crashes, limits, files, uncontrolled, notes, images, compose, computer)
 
 void add_calls(const trace& events, doctor_report& report) {
     std::set<std::pair<node_id, std::uint32_t>> threads;
@@ -342,7 +343,9 @@ void print_advice(const session& invocation, const doctor_arguments& args, bool 
             "If it works in spite of the gap, search it:",
             on_target({"explore"}));
     } else if (report.verdict == "nondeterministic") {
-        print_row("next", "check that no other process changes the files that the program reads");
+        print_row("next",
+                  "check that no other process changes the files that the program reads, and that "
+                  "it has no random instruction in code that it generates or writes");
     } else if (report.verdict != "supported") {
         advise("read what it prints:", on_target({"run", "--live"}));
     } else if (report.ending == still_running && !report.simulated.contains("bind")) {
@@ -371,6 +374,7 @@ void print_details(const doctor_report& report) {
     for (const auto& [machine, digest] :
          report.images.value_or(std::map<std::string, std::string>{}))
         print_row("image", std::string(machine).append(" ").append(digest));
+    print_row("computer", report.computer);
     print_row("threads", std::to_string(report.threads));
     const std::vector<call_support> calls = supported_calls();
     std::set<std::string> limits = report.limits;  // those that no row below repeats
@@ -432,6 +436,25 @@ int print_description(const session& invocation, const doctor_arguments& args, b
     return exit_code::holds;
 }
 
+struct computer_report {
+    std::string verdict = "supported";
+    std::string computer;
+};
+PARTITA_MESSAGE(computer_report, verdict, computer)
+
+int examine_computer(const session& invocation, const doctor_arguments& args) {
+    if (!args.set.empty() || !args.input.empty() || args.checks_only_keys || args.prints_cluster)
+        throw failure("doctor: expected a program or a cluster file for these options");
+    const computer_report report{.computer = check_with_planted_race(invocation, args.workers)};
+    if (args.json) {
+        print_json(report);
+    } else {
+        print_row("verdict", report.verdict);
+        print_row("computer", report.computer);
+    }
+    return exit_code::holds;
+}
+
 int examine(const session& invocation, const doctor_arguments& args) {
     if (args.table) {
         if (!args.command.empty() || !args.set.empty() || !args.input.empty())
@@ -439,8 +462,7 @@ int examine(const session& invocation, const doctor_arguments& args) {
         print_table(args.json);
         return exit_code::holds;
     }
-    if (args.command.empty())
-        throw failure("doctor: expected a program, a cluster file or --table");
+    if (args.command.empty()) return examine_computer(invocation, args);
     if (args.prints_cluster && (args.json || args.checks_only_keys))
         throw failure("--print: expected no --json or --keys");
     std::optional<compose_report> keys;
@@ -449,6 +471,7 @@ int examine(const session& invocation, const doctor_arguments& args) {
                             application_in_file(invocation, args.command.front()) != nullptr;
     if (args.prints_cluster) return print_description(invocation, args, is_cluster);
     subject target = is_cluster ? cluster_subject(invocation, args) : program_subject(args);
+    std::string computer = check_with_planted_race(invocation, args.workers);
     const auto run_once = [&] {
         return run_isolated(target.app, target.base, isolation_of(args.workers));
     };
@@ -459,6 +482,7 @@ int examine(const session& invocation, const doctor_arguments& args) {
     report.images = only_if(!images.empty(), images);
     report.notes = remarks_in(target.app);
     report.compose = std::move(keys);
+    report.computer = std::move(computer);
     if (is_cluster) note_orphans(target.app, first.trace, report);
     const bool has_daemon = !is_cluster && has_orphans(first) && !leaves_only_helpers(args);
     int code = judge(target, first, has_daemon, report);
@@ -491,7 +515,8 @@ void add_doctor(declaration& parser, session& invocation) {
                    "-- redis-server --port 7000");
     auto& args = command.runs<doctor_arguments>(invocation, examine);
     command.words(
-        {"PROGRAM", "", "A cluster file, a Compose file, or a program and its arguments after --"},
+        {"PROGRAM", "",
+         "A cluster or Compose file, or -- PROGRAM ARGS; without one, checks only this computer"},
         args.command);
     command.words({"--input", "LINE", "A line for its standard input; may be repeated"},
                   args.input);
