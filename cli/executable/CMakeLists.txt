@@ -24,11 +24,10 @@ set_target_properties(
 target_link_libraries(partita_program PRIVATE partita_program_main)
 add_dependencies(partita_product partita_program)
 if(PARTITA_INSTALL AND (CMAKE_CROSSCOMPILING_EMULATOR OR NOT CMAKE_CROSSCOMPILING))
+    set(program ${CMAKE_CROSSCOMPILING_EMULATOR} $<TARGET_FILE:partita_program>)
     add_custom_command(
         TARGET partita_program POST_BUILD VERBATIM
-        COMMAND ${CMAKE_COMMAND}
-                "-Dprogram=$<JOIN:${CMAKE_CROSSCOMPILING_EMULATOR};$<TARGET_FILE:partita_program>,;>"
-                -Dshare=${PROJECT_BINARY_DIR}/share
+        COMMAND ${CMAKE_COMMAND} "-Dprogram=${program}" -Dshare=${PROJECT_BINARY_DIR}/share
                 -P ${PROJECT_SOURCE_DIR}/cmake/PartitaManual.cmake)
 endif()
 if(NOT PROJECT_IS_TOP_LEVEL)

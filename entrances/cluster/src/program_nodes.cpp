@@ -96,8 +96,10 @@ std::vector<loop_site> loop_sites_in(const settings& parameters) {
     return parse_loop_sites(parameters.value(loop_sites_parameter)).value();
 }
 
-// A cluster file cannot declare a name with a hyphen, so new parameters have one.
-application with_programs(application app) {
+namespace {
+
+/// A cluster file cannot declare a name with a hyphen, so new parameters have one.
+application with_program_parameters(application app) {
     app.parameters.insert(
         app.parameters.end(),
         {{"calls",
@@ -132,6 +134,13 @@ application with_programs(application app) {
     app.parameters.push_back(
         {std::string(search_path_parameter), "auto",
          "directories before the usual ones in PATH; auto takes those of yours that are needed"});
+    return app;
+}
+
+}  // namespace
+
+application with_programs(application app) {
+    app = with_program_parameters(std::move(app));
     const application formats =
         define_application(app.name)
             .tells<program_limit>([](const program_limit& it) { return it.text; })

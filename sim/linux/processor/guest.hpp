@@ -59,7 +59,7 @@ result<signal_set> pop_signal_frame(thread&);
 /// If the real signal is due to a read of the processor's counter, executes that with the saved
 /// registers and one cycle per virtual nanosecond, and returns true.
 bool emulate_counter(thread&, const siginfo_t&);
-/// The same for the other instructions of sites/uncontrolled.hpp, with the registers of the context.
+/// The same for the other instructions of sites/uncontrolled.hpp, with the context's registers.
 bool emulate_uncontrolled(const siginfo_t&, ucontext_t&);
 /// Call after a change of the instruction at this address.
 void flush_code(long address);
