@@ -84,7 +84,9 @@ constexpr table_row machine_rows[] = {
     PARTITA_FILE("/proc/diskstats").ignored(zero_counters),
     PARTITA_FILE("/proc/PID/io").ignored(zero_counters),
     PARTITA_FILE("/proc/1").absent(ENOENT, "process 1 is hidden, as with the mount option hidepid"),
-    PARTITA_FILE("/proc/PID/smaps").absent(ENOENT, "optional in Linux"),
+    processor::has_mapping_sizes
+        ? PARTITA_FILE("/proc/PID/smaps").ignored("diagnostics; its sizes are estimates")
+        : PARTITA_FILE("/proc/PID/smaps").absent(ENOENT, "optional in Linux"),
     PARTITA_FILE("/proc/PID/smaps_rollup").absent(ENOENT, "optional in Linux"),
     PARTITA_FILE("/proc/PID/pagemap").absent(ENOENT, "optional in Linux"),
     PARTITA_FILE("/proc/PID/mem").refused(ENOENT, not_generated),

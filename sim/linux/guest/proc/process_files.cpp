@@ -149,6 +149,29 @@ std::string status_text(const described_task& task) {
     return text;
 }
 
+/// A range counts as touched up to a bound. Until its execve, a child shares that with its parent.
+std::string sizes_text(const process& owner, long bytes, const mapping& range) {
+    constexpr long touched_bytes_max = 1 << 20;
+    const long touched = range.protection == PROT_NONE ? 0 : std::min(bytes, touched_bytes_max);
+    const long dirty = has(range.protection, PROT_WRITE) ? touched : 0;
+    const bool is_shared = !owner.has_executed && find_process(owner.parent) != nullptr;
+    const std::pair<std::string_view, long> sizes[] = {{"Size", bytes},
+                                                       {"KernelPageSize", page_bytes},
+                                                       {"Rss", touched},
+                                                       {"Pss", touched},
+                                                       {"Shared_Clean", touched - dirty},
+                                                       {"Shared_Dirty", is_shared ? dirty : 0},
+                                                       {"Private_Clean", 0},
+                                                       {"Private_Dirty", is_shared ? 0 : dirty},
+                                                       {"AnonHugePages", 0},
+                                                       {"Swap", 0}};
+    std::string text;
+    for (const auto& [name, size] : sizes)
+        text.append(name).append(": " + to_string(size >> 10) + " kB\n");
+    return text;
+}
+
+template <bool HasSizes>
 std::string maps_text(const described_task& task) {
     constexpr std::size_t address_digits = 8;
     constexpr std::size_t name_column = 73;
@@ -169,6 +192,7 @@ std::string maps_text(const described_task& task) {
                                  : start == task.owner.memory->layout().break_start() ? "[heap]"
                                                                                       : "";
         text += (name.empty() ? line + " " : padded(line, name_column) + name) + "\n";
+        if (HasSizes) text += sizes_text(task.owner, range.end - start, range);
     }
     const std::string span = in_hexadecimal(vdso_address(), address_digits) + "-" +
                              in_hexadecimal(vdso_address() + page_bytes, address_digits);
@@ -232,7 +256,7 @@ constexpr task_file task_files[] = {
     {"stat", stat_text},
     {"statm", statm_text},
     {"status", status_text},
-    {"maps", maps_text},
+    {"maps", maps_text<false>},
     {"limits", limits_text},
     {"cmdline", memory_text<&address_space::arguments>},
     {"environ", memory_text<&address_space::environment>},
@@ -303,6 +327,7 @@ result<generated_file> task_file_at(const described_task& task, std::string_view
     if (path.empty()) {
         std::vector<std::string> names{"task", "fd", "fdinfo", "net", "exe", "cwd", "root"};
         for (const task_file& each : task_files) names.emplace_back(each.name);
+        if (processor::has_mapping_sizes) names.emplace_back("smaps");
         return generated_directory(std::move(names), user_id);
     }
     const std::string_view name = take_name(path);
@@ -312,6 +337,7 @@ result<generated_file> task_file_at(const described_task& task, std::string_view
     if (name == "task") return thread_file_at(owner, path, with_content);
     if (name == "net") return network_file_at(path);
     if (!path.empty()) return -ENOENT;
+    if (name == "smaps") return generated_text(with_content ? maps_text<true>(task) : "", user_id);
     for (const task_file& each : task_files) {
         if (each.name != name) continue;
         generated_file file = generated_text(with_content ? each.text(task) : "", user_id);

@@ -24,6 +24,8 @@ inline constexpr std::string_view image_name = "arm64";
 /// Only a tracer can step through a process here.
 inline constexpr bool has_single_steps = false;
 inline constexpr bool has_sanitizers = false;
+/// Servers read it to rule out a defect of early kernels, and do not start otherwise.
+inline constexpr bool has_mapping_sizes = true;
 
 // ---- registers: x0 to x30, the stack pointer, the instruction pointer and the flags ----
 

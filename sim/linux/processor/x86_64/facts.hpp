@@ -21,6 +21,8 @@ inline constexpr std::string_view image_name = "amd64";   ///< of Docker and Deb
 /// Stalls at instructions, the sites of loops and the debugger need single steps.
 inline constexpr bool has_single_steps = true;
 inline constexpr bool has_sanitizers = true;
+/// /proc/PID/smaps. Programs here do without it, and stored schedules depend on that.
+inline constexpr bool has_mapping_sizes = false;
 
 // ---- registers ----
 

@@ -124,7 +124,7 @@ TEST(descriptors, a_bad_buffer_is_refused) {
     FAILS(SYS(fstat, file, bad_address()), EFAULT);
     FAILS(SYS(readv, file, bad_address(), 1), EFAULT);
     FAILS(open(bad_address(), O_RDONLY), EFAULT);
-    FAILS(OLD_SYS(pipe, bad_address()), EFAULT);
+    FAILS(OLD_SYS(pipe, reinterpret_cast<int*>(bad_address())), EFAULT);
 }
 
 TEST(descriptors, fionbio_switches_blocking) {

@@ -138,6 +138,23 @@ TEST(machine_files, maps_lists_the_stack_and_mapped_files) {
     CHECK(stack < &size && static_cast<void*>(&size) < static_cast<char*>(stack) + size);
 }
 
+#ifdef __aarch64__
+TEST(machine_files, a_child_shares_the_pages_that_its_parent_has_written) {
+    auto* const start =
+        static_cast<char*>(mmap(nullptr, 3 * page, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0));
+    OK(mprotect(start + page, page, PROT_READ | PROT_WRITE));
+    start[page] = 1;
+    EQ(run_child([&] {
+           std::ostringstream address;
+           address << std::hex << reinterpret_cast<std::uintptr_t>(start + page) << '-';
+           const std::string text = contents("/proc/self/smaps");
+           const std::string name = "Shared_Dirty:";
+           EQ(std::stoi(text.substr(text.find(name, text.find(address.str())) + name.size())), 4);
+       }),
+       0);
+}
+#endif
+
 TEST(machine_files, the_sizes_of_the_machine_agree) {
     struct sysinfo totals {};
     OK(sysinfo(&totals));

@@ -39,7 +39,7 @@ TEST(polling, poll_waits_for_data_or_its_timeout) {
 }
 
 TEST(polling, bad_arguments_are_refused) {
-    FAILS(OLD_SYS(poll, bad_address(), 1, 0), EFAULT);
+    FAILS(OLD_SYS(poll, reinterpret_cast<pollfd*>(bad_address()), 1, 0), EFAULT);
     FAILS(OLD_SYS(poll, nullptr, INT_MAX, 0), EINVAL);
     FAILS(ppoll(nullptr, 0, &malformed_time, nullptr), EINVAL);
     timeval negative{-1, 0};

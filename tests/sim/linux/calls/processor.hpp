@@ -23,6 +23,7 @@
 namespace conformance {
 
 inline constexpr std::string_view machine_name = "x86_64";
+inline constexpr bool resets_rounding_for_handler = true;
 /// The system call getpid, and a return.
 inline constexpr std::array<std::uint8_t, 8> code_of_getpid{0xb8, 0x27, 0, 0, 0, 0x0f, 0x05, 0xc3};
 
@@ -85,6 +86,7 @@ inline std::uint64_t changes_of_call(long number, std::uint64_t value) {
 namespace conformance {
 
 inline constexpr std::string_view machine_name = "aarch64";
+inline constexpr bool resets_rounding_for_handler = false;
 inline constexpr std::array<std::uint32_t, 3> code_of_getpid{0xd2801588, 0xd4000001, 0xd65f03c0};
 
 inline std::uint64_t read_counter() {

@@ -106,7 +106,7 @@ TEST(signals, a_handler_can_change_the_mask_that_is_restored) {
 
 TEST(signals, a_handler_has_its_own_floating_point_state) {
     set_handler(SIGUSR1, [](int, siginfo_t*, void*) {
-        EQ(std::fegetround(), FE_TONEAREST);
+        EQ(std::fegetround(), resets_rounding_for_handler ? FE_TONEAREST : FE_UPWARD);
         std::fesetround(FE_DOWNWARD);
     });
     std::fesetround(FE_UPWARD);
