@@ -75,6 +75,8 @@ def command_for(path: Path, commands: dict[Path, Command], build: Path) -> Comma
     """The command of a source. A header gets that of its header check or of the nearest source."""
     if path in commands:
         return commands[path]
+    if "arm64" in path.relative_to(Path.cwd()).parts:
+        return command_for_arm64(path, commands)
     if path.suffix == ".cpp":
         return Command(PLAIN_FLAGS, "")
     library, _, name = str(path.relative_to(Path.cwd())).partition("/include/")
@@ -85,6 +87,14 @@ def command_for(path: Path, commands: dict[Path, Command], build: Path) -> Comma
         sorted(commands), key=lambda it: (len(os.path.commonpath([it, path])), -len(it.parts))
     )
     return commands[nearest]
+
+
+def command_for_arm64(path: Path, commands: dict[Path, Command]) -> Command:
+    """That of a source for x86-64 in the same place, with the other target."""
+    twin = Path.cwd() / str(path.parent.relative_to(Path.cwd())).replace("arm64", "x86_64")
+    sources = sorted(it for it in commands if it.is_relative_to(twin))
+    flags = commands[sources[0]].flags if sources else PLAIN_FLAGS
+    return Command((*flags, "--target=aarch64-linux-gnu", "-fcf-protection=none"), "")
 
 
 def changed_lines(base: str) -> dict[str, list[tuple[int, int]]]:

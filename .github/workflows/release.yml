@@ -1,5 +1,5 @@
-# For a tag such as v0.5.0: builds the download and the Debian packages, tries the download in a
-# root with only busybox, and attaches the files to a release.
+# For a tag such as v0.5.0: builds the download and the Debian packages for each processor, tries
+# the download in a root with only busybox, and attaches the files to a release.
 name: release
 on:
   push:
@@ -7,7 +7,12 @@ on:
 
 jobs:
   build:
-    runs-on: ubuntu-latest  # x86-64
+    strategy:
+      matrix:
+        include:
+          - { machine: x86_64, runner: ubuntu-latest }
+          - { machine: aarch64, runner: ubuntu-24.04-arm }
+    runs-on: ${{ matrix.runner }}
     container:
       image: debian:12
       options: --privileged  # the test mounts /proc in its root
@@ -16,11 +21,10 @@ jobs:
       - uses: actions/checkout@v4
       - run: deploy/package
       - name: Compare the tag with the version
-        run: ls "build/packages/partita-${GITHUB_REF_NAME#v}-linux-x86_64.tar.gz"
+        run: ls "build/packages/partita-${GITHUB_REF_NAME#v}-linux-${{ matrix.machine }}.tar.gz"
       - run: tests/deploy/check_download.py build/packages/partita-*.tar.gz BusyboxRoot Contents
-      - run: cd build/packages && sha256sum -- partita* libpartita* > SHA256SUMS
       - uses: actions/upload-artifact@v4
-        with: { name: packages, path: build/packages }
+        with: { name: "packages-${{ matrix.machine }}", path: build/packages }
 
   publish:
     needs: build
@@ -29,7 +33,8 @@ jobs:
       contents: write
     steps:
       - uses: actions/download-artifact@v4
-        with: { name: packages }
+        with: { pattern: packages-*, merge-multiple: true }
+      - run: sha256sum -- partita* libpartita* > SHA256SUMS
       - run: gh release create "$GITHUB_REF_NAME" --verify-tag --notes "" ./*
         env:
           GH_TOKEN: ${{ github.token }}

@@ -42,7 +42,8 @@ if(TARGET partita_download AND PARTITA_DPKG_QUERY AND CMAKE_BUILD_TYPE STREQUAL 
     foreach(class Contents Anywhere BusyboxRoot Workflows)
         add_test(NAME deploy.download.${class}
                  COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/check_download.py
-                         partita-${PROJECT_VERSION}-linux-x86_64.tar.gz ${class})
+                         partita-${PROJECT_VERSION}-linux-${CMAKE_SYSTEM_PROCESSOR}.tar.gz
+                         ${class})
         set_tests_properties(
             deploy.download.${class}
             PROPERTIES FIXTURES_REQUIRED download LABELS deploy TIMEOUT 300

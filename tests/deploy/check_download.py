@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""check_download.py DOWNLOAD [TEST...]: partita-VERSION-linux-x86_64.tar.gz works on its own.
+"""check_download.py DOWNLOAD [TEST...]: partita-VERSION-linux-MACHINE.tar.gz works on its own.
 
 If PARTITA_TEST_ROOT names a root file system, BusyboxRoot uses it in place of an empty one.
 """
@@ -18,6 +18,8 @@ from pathlib import Path
 
 DOWNLOAD = Path(sys.argv.pop(1)).resolve()
 NAME = DOWNLOAD.name.removesuffix(".tar.gz")
+MACHINE = os.uname().machine
+ARCHITECTURE = {"x86_64": "amd64", "aarch64": "arm64"}[MACHINE]
 HOLDS, VIOLATED, BAD_INPUT = 0, 1, 2
 NO_USER = 65534
 LOST_UPDATE = ("echo 0 > n; add() { n=$(cat n); echo $((n + 1)) > n; }; "
@@ -61,7 +63,7 @@ class Contents(DownloadCase):
 
     def test_its_name_has_the_version(self):
         version = self.output([unpack(self.folder) / "bin/partita", "--version"])
-        self.assertEqual(NAME, f"partita-{version.split()[1]}-linux-x86_64")
+        self.assertEqual(NAME, f"partita-{version.split()[1]}-linux-{MACHINE}")
 
 
 class Anywhere(DownloadCase):
@@ -177,7 +179,7 @@ class BusyboxRoot(DownloadCase):
         digest = hashlib.sha256((self.home / "layer.tar").read_bytes()).hexdigest()
         server = "mkdir /lock && trap 'rmdir /lock' EXIT && httpd -f"
         documents = {
-            "config.json": {"os": "linux", "architecture": "amd64",
+            "config.json": {"os": "linux", "architecture": ARCHITECTURE,
                             "rootfs": {"diff_ids": ["sha256:" + digest]}},
             "manifest.json": [{"Config": "config.json", "Layers": ["layer.tar"]}],
             "compose.json": {"services": {"web": {
