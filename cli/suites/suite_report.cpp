@@ -176,10 +176,16 @@ PARTITA_PARTIAL_MESSAGE(suite_totals, trials, inconclusive, fixed, stale, not_tr
                         overlap_trials)
 
 excuse_counts excuses_of(const suite_results& results) {
+    const std::vector<test_record>& records = results.progress.records;
+    const bool has_leak = std::ranges::any_of(records, &test_record::has_leak);
     excuse_counts sum;
-    for (const test_record& each : results.progress.records) sum.add(each.excuses);
-    const bool has_leak = std::ranges::any_of(results.progress.records, &test_record::has_leak);
-    return has_leak ? without_leaks(std::move(sum)) : sum;
+    for (std::size_t index = 0; index < records.size(); ++index) {
+        // A run of all tests has the leaks of each.
+        const bool has_row =
+            results.suite.tests[index].is_whole_group ? has_leak : records[index].has_leak();
+        sum.add(has_row ? without_leaks(records[index].excuses) : records[index].excuses);
+    }
+    return sum;
 }
 
 /// Each once, with the tests whose searches had it.

@@ -77,6 +77,21 @@ bool is_leak(const counterexample& entry) {
     return kind_of(entry.violation) == violation_kind::goroutine_leak;
 }
 
+/// For each line at which a search has left a goroutine, the first trial that did.
+struct leaking_trials {
+    std::set<std::string> lines;
+    std::vector<schedule> schedules;
+
+    void add(const searched_trial& trial) {
+        const std::size_t before = lines.size();
+        for (const granted_excuse& each : trial.report.excuses) {
+            if (each.id == excuse::goroutine_leak) lines.insert(each.subject);
+        }
+        if (lines.size() != before)
+            schedules.push_back(with_named_events(trial.schedule, trial.report));
+    }
+};
+
 bool has_used_all_places(const explore_outcome& outcome) {
     // By then the delay has reached its highest step.
     constexpr std::uint64_t trials_min = 200;
@@ -262,18 +277,15 @@ test_findings test_search::run_once(bool tries_other_seeds) const {
     return findings;
 }
 
-void test_search::add_leak(const subject& target, test_findings& findings) const {
-    const std::vector<excused_trials>& entries = findings.excuses.entries;
-    const auto leak = std::ranges::find(entries, excuse::goroutine_leak, &excused_trials::id);
-    if (leak == entries.end() || context_.allows_leaks) return;
-    schedule strict = leak->example;
-    strict.application.parameters[std::string(no_excuse_parameter)] = to_text(leak->id);
+bool test_search::add_leak(const subject& target, schedule strict, test_findings& findings) const {
+    strict.application.parameters[std::string(no_excuse_parameter)] =
+        to_text(excuse::goroutine_leak);
     std::optional<test_failure> found;
     try {
         const outcome first = run_warm(target.app, strict, isolation_);
         if (!has_kind(first, violation_kind::goroutine_leak) ||
             count_if_known(strict, first, findings.excuses))
-            return;
+            return false;
         found = failure_with(test_status::leaking, strict, first);
         process_runner trials(target.app, {}, isolation_);
         const shrink_outcome least = with_least_delay(strict, first, trials);
@@ -281,9 +293,10 @@ void test_search::add_leak(const subject& target, test_findings& findings) const
     } catch (const interrupted&) {
         // It counts without being shrunk, or else the excuse names it.
     }
-    if (!found) return;
+    if (!found) return false;
     found->delay_min = delay_of(found->schedule);
     findings.failures.push_back(std::move(*found));
+    return true;
 }
 
 /// A fix may leave a timeout that the stored stalls are long enough to miss.
@@ -358,6 +371,10 @@ test_findings test_search::search(const test_search_limits& limits) const {
     std::optional<known_bugs> skipped = skipped_bugs(target);
     isolation_options isolation = isolation_;
     isolation.repeats_first = limits.is_first;
+    leaking_trials leaks;
+    explore_options draws{.seed = limits.seed, .trials_max = limits.trials_max};
+    if (limits.lists_leak && !context_.allows_leaks)
+        draws.on_trial = [&](const searched_trial& it) { leaks.add(it); };
     // A twin would take as long as many short searches.
     const exploration result =
         search_at_random({.target = target,
@@ -368,7 +385,7 @@ test_findings test_search::search(const test_search_limits& limits) const {
                           .uses_twin = false,
                           .skipped = skipped ? &*skipped : nullptr,
                           .base = context_.base},
-                         {.draws = {.seed = limits.seed, .trials_max = limits.trials_max}});
+                         {.draws = draws});
     const explore_outcome& outcome = result.outcome;
     test_findings findings{.trials = outcome.trials,
                            .inconclusive = outcome.inconclusive,
@@ -396,7 +413,9 @@ test_findings test_search::search(const test_search_limits& limits) const {
         add(test_status::flaky, each.shrunk, each.delay_min, each.sleep);
     for (const sensitive_failure& each : result.sensitive_to_time)
         add(test_status::sensitive, each.least, std::nullopt, each.sleep);
-    if (limits.lists_leak) add_leak(target, findings);
+    for (const schedule& each : leaks.schedules) {
+        if (add_leak(target, each, findings)) break;
+    }
     return findings;
 }
 

@@ -145,9 +145,9 @@ class test_search {
 
    private:
     [[nodiscard]] test_failure measured_again(const subject&, const replay_outcome&) const;
-    /// Adds a failure if a trial of the findings has had the excuse goroutine_leak. The search has
-    /// granted that excuse in order to find the test's other failures too.
-    void add_leak(const subject&, test_findings&) const;
+    /// For a trial with the excuse goroutine_leak, which the search has granted in order to find
+    /// the test's other failures too. Adds a failure and returns true, unless the leak is known.
+    bool add_leak(const subject&, schedule, test_findings&) const;
 
     [[nodiscard]] std::vector<stored_schedule> present_entries(const subject&) const;
     [[nodiscard]] bool count_if_old(const schedule&, const trial_report&, excuse_counts&) const;

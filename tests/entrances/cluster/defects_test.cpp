@@ -50,6 +50,9 @@ TEST(program_defect, is_a_misuse_that_the_runtime_of_go_reports) {
     for (const char* const each : {"panic: gave up before a send on closed channel",
                                    "panic: sync: the leader has not answered"})
         EXPECT_EQ(defect_of(each), program_defect::none) << each;
+    EXPECT_EQ(
+        defect_after({"recovered panic: send on closed channel", "panic: timed out"}, nullptr),
+        program_defect::none);
 }
 
 TEST(program_defect, is_never_a_deliberate_end) {

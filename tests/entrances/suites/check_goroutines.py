@@ -149,6 +149,16 @@ class Leaks(GoCase):
         self.module({"Send": body % 1})
         self.assertIn("fixed: TestSend", self.text(*command))
 
+    def test_a_known_one_hides_no_other_of_its_test(self):
+        old = "go func() { <-make(chan int) }(); racy(); time.Sleep(time.Millisecond)"
+        self.module({"Two": old}, "func racy() {}")
+        command = "--seed=2", "--trials=200", "--", "go", "test"
+        self.text("test", *command, code=1)
+        self.text("test", "--skip-known", *command)
+        self.module({"Two": old}, "func racy() { c := make(chan int); go func() { c <- 1 }();"
+                    "select { case <-c: case <-time.After(time.Millisecond): } }")
+        self.assertIn("racy.func1", self.text("test", "--skip-known", *command, code=1))
+
     def test_a_search_finds_one_and_spares_an_idle_worker(self):
         self.module({"Orders": "a, b := new(shelf), new(shelf); go both(a, b); go both(b, a);"
                                "time.Sleep(time.Millisecond)",

@@ -95,6 +95,8 @@ void failure_reader::add(output_stream stream, std::string_view line, time_point
         if (const auto defect = defect_before_abort(last_text_); defect != program_defect::none) {
             announced_ = defect;
             announcement_ = last_;
+        } else if (announced_ == program_defect::runtime && last_text_.starts_with("panic: ")) {
+            announced_ = program_defect::none;  // the program has survived the earlier one
         }
     }
     stream_state& state = streams_.at(last_stream_);
