@@ -418,7 +418,9 @@ class default_search final : public shape_table {
             const auto [digest, origin] = recall_->take();
             return {.draft = {space_, origin.schedule}, .recalled = digest};
         }
-        if (!has_faults() && stalls_ && stalls_->is_of_test()) {
+        // Such a program has nothing to vary but its random numbers.
+        if (!has_faults() && stalls_ &&
+            (stalls_->is_of_test() || (stalls_->uses_chance() && !space_.app.file))) {
             schedule lines = space_.user_lines.background();
             stalls_->vary_world(lines, false);
             return {{space_, lines}};

@@ -128,6 +128,7 @@ void stall_generator::learn(const schedule& input, const trial_report& report,
     if (const auto& lines = report.tally.timeline.lines; trials_++ == 0)
         usual_time_ = lines.empty() ? report.tally.time : lines.back().time;
     has_wakeups_ = has_wakeups_ || report.tally.wakeups != 0;
+    uses_chance_ = uses_chance_ || report.tally.uses_chance;
     start_work_ = report.tally.start_work;
     work_in_seed_ += report.work;
     if (ladder_) ladder_->learn(input, report);

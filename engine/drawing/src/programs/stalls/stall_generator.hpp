@@ -47,6 +47,7 @@ class stall_generator {
 
     /// Whether the program is the test of a suite, whose date a search varies too.
     [[nodiscard]] bool is_of_test() const { return is_of_test_; }
+    [[nodiscard]] bool uses_chance() const { return uses_chance_; }
     /// Varies the seed, and what goes with it. add_stalls() does so too.
     void vary_world(schedule&, bool keeps_world);
 
@@ -87,6 +88,7 @@ class stall_generator {
     bool has_body_ = false;
     bool is_of_test_ = false;
     bool has_wakeups_ = false;  // in any trial
+    bool uses_chance_ = false;  // the same
     duration usual_time_{0};    // of the first trial
     bool has_loopback_kinds_;
     std::uint64_t start_work_ = 0;        // see trial_tally
