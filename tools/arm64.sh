@@ -70,7 +70,8 @@ busybox poweroff -fn
 END
     /sbin/mkfs.ext4 -q -d "$work/root" "$work/disk" 8G >/dev/null
     # The emulator computes the standard signatures of pointers very slowly.
-    qemu-system-aarch64 -machine virt -cpu max,pauth-impdef=on,sve=off -m 4G -nic none \
+    timeout --foreground 2h \
+        qemu-system-aarch64 -machine virt -cpu max,pauth-impdef=on,sve256=on -m 4G -nic none \
         -display none -serial stdio -no-reboot -kernel "$kernel"/boot/vmlinuz-* \
         -append 'root=/dev/nvme0n1 rw rootwait init=/init quiet loglevel=0 panic=-1' \
         -drive "file=$work/disk,format=raw,if=none,id=disk,cache=unsafe" \

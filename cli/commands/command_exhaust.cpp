@@ -210,6 +210,8 @@ std::vector<std::string> not_tried(const application& app, const fault_plan& pla
     std::vector<search_gap> gaps = gaps_of(plan, kinds);
     if (has_overlay) std::ranges::move(gaps_at_overlay(plan), std::back_inserter(gaps));
     std::vector<std::string> lines = gap_lines(gaps);
+    if (!app.missing_stalls.empty() && plan.allows(fault_kind::stall))
+        lines.push_back(app.missing_stalls);
     if (app.draw_workload)
         lines.emplace_back("other workloads: other commands, and other orders and times of them");
     if (found.has_drawn)

@@ -345,7 +345,7 @@ void print_advice(const session& invocation, const doctor_arguments& args, bool 
     } else if (report.verdict == "nondeterministic") {
         print_row("next",
                   "check that no other process changes the files that the program reads, and that "
-                  "it has no random instruction in code that it generates or writes");
+                  "it has no random instruction in code that is generated, copied or unnamed");
     } else if (report.verdict != "supported") {
         advise("read what it prints:", on_target({"run", "--live"}));
     } else if (report.ending == still_running && !report.simulated.contains("bind")) {

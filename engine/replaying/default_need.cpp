@@ -4,6 +4,7 @@
 
 #include <partita/trials/stalls.hpp>
 #include <partita/trials/supervision.hpp>
+#include <partita/trials/test_parameters.hpp>
 
 namespace partita::engine {
 
@@ -18,6 +19,13 @@ std::optional<std::string> default_need(const application& app, const schedule& 
                run_trial(variant).verdict == verdict::holds;
     };
     const auto& settings = input.application.parameters;
+    const auto loops = std::ranges::find(app.parameters, loop_search_parameter, &parameter::name);
+    if (loops != app.parameters.end() && loops->usual == "late" && fault_count(input) == 0 &&
+        !settings.contains(loops->name) && holds_with(loops->name, "early")) {
+        return "this failure needs a long computation to take no time: the trial holds with "
+               "--set " +
+               loops->name + "=early, which pauses it";
+    }
     // The author of a cluster file has chosen its machines.
     if (!app.file && fault_count(input) == 0 &&
         !settings.contains(std::string(processors_parameter)) &&

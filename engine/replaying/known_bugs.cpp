@@ -11,6 +11,7 @@
 #include <partita/corpus/corpus.hpp>
 #include <partita/trials/stalls.hpp>
 #include <partita/trials/supervision.hpp>
+#include <partita/trials/test_parameters.hpp>
 
 namespace partita::engine {
 namespace {
@@ -28,13 +29,16 @@ bool is_about(const application& app, const stored_schedule& entry) {
            fs::equivalent(entry.directory / path->second, app.file->path, ignored);
 }
 
-/// Searches vary some parameters, and others only change what is printed.
+/// Searches vary some parameters, and others only change what is printed, or differ by release.
 bool has_parameters_of(const application& app, const schedule& base, const schedule& entry) {
     using namespace partita::detail;
-    constexpr std::array<std::string_view, 18> incidental{processors_parameter,
+    constexpr std::array<std::string_view, 21> incidental{processors_parameter,
                                                           dump_parameter,
                                                           start_parameter,
-                                                          "loop-sites",
+                                                          loop_sites_parameter,
+                                                          loop_search_parameter,
+                                                          "docker-rules",
+                                                          "new-addresses",
                                                           "logs",
                                                           "limits",
                                                           "calls",

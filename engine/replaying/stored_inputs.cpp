@@ -163,8 +163,8 @@ std::vector<std::string> features_only_in(const std::string& one, const std::str
 std::optional<std::string> lost_features(const application& app, const counterexample& finding,
                                          const schedule& input) {
     const auto present = surroundings_for(app, input);
-    if (const std::string change = changed_architecture(finding, present); !change.empty())
-        return change + ", so the programs run other code";
+    if (!changed_architecture(finding, present).empty())
+        return "programs run other code on another architecture, so a pass shows no fix";
     const auto processor = present.find(processor_input);
     if (processor == present.end()) return std::nullopt;
     const auto lost = features_only_in(stored_input(finding, processor_input), processor->second);

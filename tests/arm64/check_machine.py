@@ -53,6 +53,10 @@ class Defects(DefectCase, ImageCase):
                                               symptom="exited with code 1")
         self.assertRegex(result, r"stall .* getppid")
 
+    def test_a_trap_of_a_child_is_a_crash(self):
+        self.assertRegex(self.partita("run", "--", f"{INPUTS}/sample", "trap", code=1),
+                         r"(?s)SIGTRAP.*sample\.cpp:\d+")
+
     def test_a_suite_of_go_has_a_deadlock_and_a_leak(self):
         result = self.partita("test", "--trials=10", "--seed=1", "--", f"{INPUTS}/go.test",
                               "-test.run=Deadlock|Leak", code=1)
@@ -69,6 +73,9 @@ class EqualTraces(Case):
         lines = re.findall(r"(?m)^program prints (.*)  \(", first)
         self.assertTrue(lines, first)
         return lines
+
+    def test_a_constant_in_the_code_keeps_its_value(self):
+        self.assertEqual(self.output_of(f"{INPUTS}/sample", "constant"), ["d53be040"])
 
     def test_c(self):
         self.output_of(f"{INPUTS}/threads")
@@ -120,6 +127,9 @@ class Limits(Case):
     def test_a_loop_that_needs_a_pause_is_inconclusive(self):
         result = self.partita("run", "--watchdog=2s", "--", f"{INPUTS}/sample", "spin", code=4)
         self.assertIn("cannot pause such a loop on arm64", " ".join(result.split()))
+
+    def test_registers_that_would_be_lost_are_named(self):
+        self.assertIn("uses SVE", self.partita("run", "--", f"{INPUTS}/sample", "sve", code=4))
 
     def test_a_crash_has_its_stack_but_no_debugger(self):
         result = self.partita("explore", "--", f"{INPUTS}/sample", "crash", code=1)

@@ -25,6 +25,16 @@ void print_registers() {
     std::printf("%lu %lu %lu %lu\n", frequency, signature, counter, random);
 }
 
+void read_counter_next_to_sve() {
+    asm volatile(".inst 0x2518e3e0; mrs x0, cntvct_el0" : : : "x0");  // ptrue p0.b
+}
+
+void print_constant() {
+    unsigned long value = 0;
+    asm volatile("ldr %0, 1f; b 2f; 1: .quad 0xd53be040; 2:" : "=r"(value));  // as `mrs`
+    std::printf("%lx\n", value);
+}
+
 void spin() {
     std::atomic<bool> is_set = false;
     const std::jthread other([&] { is_set = true; });
@@ -48,6 +58,10 @@ void unwind_through_handler() {
 int main(int count, char** words) {
     const std::string_view mode = count > 1 ? words[1] : "";
     if (mode == "registers") print_registers();
+    if (mode == "sve") read_counter_next_to_sve();
+    if (mode == "constant") print_constant();
+    if (mode == "trap" && fork() == 0) __builtin_trap();
+    if (mode == "trap") sleep(1);
     if (mode == "spin") spin();
     if (mode == "unwind") unwind_through_handler();
     if (mode == "crash") crash(nullptr);

@@ -19,7 +19,7 @@
 namespace partita::engine {
 namespace {
 
-constexpr int fatal_signals[] = {SIGSEGV, SIGABRT, SIGBUS, SIGFPE, SIGILL};
+constexpr int fatal_signals[] = {SIGSEGV, SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGTRAP};
 /// The frames of the handler and the signal trampoline.
 constexpr int handler_frames = 2;
 

@@ -55,11 +55,12 @@ void keep_addresses(cluster_layout& cluster) {
     }
 }
 
-void add_docker_names(cluster_layout& cluster, const std::string& path) {
+void add_docker_facts(cluster_layout& cluster, const std::string& path) {
     if (path.empty() || !compose::is_compose_file(path)) return;
     const result<compose::translation>& project = compose::translate_file(path);
     if (!project) return;
     for (cluster_host& each : cluster.hosts) {
+        each.program.is_unconfined = project->unconfined.contains(each.address.name);
         const auto names = project->docker_names.find(each.address.name);
         if (names == project->docker_names.end()) continue;
         change_address(cluster, each, [&](network_host& it) { it.docker_names = names->second; });
@@ -173,7 +174,7 @@ const result<cluster_layout>& cluster_file::layout(const settings& parameters) c
         for (cluster_host& each : it.hosts) each.program.search_path = it.search_path;
         for (auto& [line, target] : it.requirements) target.search_path = it.search_path;
         if (keeps_addresses) keep_addresses(it);
-        add_docker_names(it, path_);
+        add_docker_facts(it, path_);
         return with_checked_programs(std::move(it));
     });
     return layouts_.emplace(std::move(key), std::move(layout)).first->second;

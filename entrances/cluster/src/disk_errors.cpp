@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include <partita/processes/call_support.hpp>
 #include <partita/runtime/machine_port.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/schedules/excuses.hpp>
@@ -22,7 +23,7 @@ void follow_impairment(impaired_machines& machines, const trace& log, const trac
 
 bool is_deliberate_end(const std::string& signal, const program_failure* failure) {
     const auto is_defect = [](const std::string& it) {
-        return it == "SIGSEGV" || it == "SIGILL" || it == "SIGFPE";
+        return it == "SIGSEGV" || it == "SIGILL" || it == trap_signal_name() || it == "SIGFPE";
     };
     if (is_defect(signal)) return false;
     return failure == nullptr || (std::ranges::none_of(failure->child_signals, is_defect) &&
@@ -30,7 +31,8 @@ bool is_deliberate_end(const std::string& signal, const program_failure* failure
 }
 
 bool has_crashed(const program_end& end) {
-    constexpr std::array signals{"SIGSEGV", "SIGBUS", "SIGILL", "SIGFPE", "SIGABRT"};
+    const auto signals = std::to_array<std::string>(
+        {"SIGSEGV", "SIGBUS", "SIGILL", "SIGFPE", "SIGABRT", trap_signal_name()});
     // A sanitizer may have reported a finding and let the program go on.
     return std::ranges::count(signals, end.failure.signal) != 0 ||
            (end.failure.defect != program_defect::none && end.status != 0 &&

@@ -94,6 +94,11 @@ void drop_capabilities(machine_lines& lines, const json_reader& value) {
 
 void add_security(machine_lines& lines, const json_reader& value) {
     for (const std::string& each : texts_of(value)) {
+        if (each.starts_with("seccomp")) {
+            const auto& machines = lines.service.machines;
+            lines.project.result.unconfined.insert(machines.begin(), machines.end());
+            if (each.ends_with("unconfined")) continue;
+        }
         if (!each.starts_with("no-new-privileges")) {
             lines.report(noted, "security_opt",
                          "no profile of seccomp, AppArmor or SELinux applies");

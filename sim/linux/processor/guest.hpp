@@ -61,6 +61,8 @@ result<signal_set> pop_signal_frame(thread&);
 bool emulate_counter(thread&, const siginfo_t&);
 /// The same for the other instructions of sites/uncontrolled.hpp, with the context's registers.
 bool emulate_uncontrolled(const siginfo_t&, ucontext_t&);
+/// Call when a program has mapped the code of a file, with this protection.
+void adapt_library(std::string_view path, std::string_view code, int protection);
 /// Call after a change of the instruction at this address.
 void flush_code(long address);
 

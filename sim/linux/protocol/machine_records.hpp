@@ -20,6 +20,9 @@ inline constexpr std::string_view stop_faults_file = "/run/partita/stop-faults";
 
 // ---- to the guest kernel ----
 
+/// Docker's resolver has further names and shuffles its answers. `all` refuses io_uring too.
+enum class docker_rules : std::uint8_t { none, resolver, all };
+
 /// The first record. Data: the real directory that `working_directory` shows.
 struct configure {
     static constexpr record_kind kind = machine_record(1);
@@ -31,10 +34,10 @@ struct configure {
     std::uint8_t is_first = 0;    ///< it sends `start_ended` when it first needs the simulator
     std::uint8_t is_patient = 0;  ///< see guest/host/machine.hpp
     std::uint32_t processors = 1;
-    std::uint32_t hang_ms = 0;               ///< of real processor time without a system call
-    std::int64_t memory_bytes_max = 0;       ///< of the node's program; 0: it is not measured
-    std::uint16_t is_debugged = 0;           ///< see debugger_records.hpp
-    std::uint8_t has_docker_rules = 0;       ///< see guest/host/machine.hpp
+    std::uint32_t hang_ms = 0;          ///< of real processor time without a system call
+    std::int64_t memory_bytes_max = 0;  ///< of the node's program; 0: it is not measured
+    std::uint16_t is_debugged = 0;      ///< see debugger_records.hpp
+    docker_rules docker = docker_rules::none;
     std::uint8_t controls_instructions = 0;  ///< see guest/sites/uncontrolled.hpp
     std::uint8_t has_async_io = 0;           ///< native AIO and io_uring
     std::uint8_t has_report_symbols = 0;     ///< in the reports of a sanitizer

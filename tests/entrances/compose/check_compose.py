@@ -227,10 +227,10 @@ class Searches(ComposeCase):
 class Docker(ComposeCase):
     """A schedule of release 0.5 lacks `docker-rules=on`, and keeps its meaning."""
 
-    def client(self, program, *words, replicas=2):
+    def client(self, program, *words, replicas=2, **keys):
         image = self.image()
         web = {"image": image, "command": ["httpd", "-f"], "restart": "always", "scale": replicas}
-        user = {"image": image, "command": ["sh", "-c", program], "volumes": [
+        user = {"image": image, "command": ["sh", "-c", program], **keys, "volumes": [
             {"type": "bind", "source": os.path.abspath(it), "target": "/" + it} for it in words]}
         write("old.schedule", "app processes cluster=project.json")
         return self.project({"web": web, "user": user}, networks={"default": {"name": "shop_net"}},
@@ -241,6 +241,12 @@ class Docker(ComposeCase):
                               "Address:.[0-9]*[.]0[.]0[.].$' | sort -u | wc -l | grep -x 1")
         self.partita("run", project, code=1)
         self.partita("run", "old.schedule")
+
+    def test_a_counterexample_without_these_rules_is_still_known(self):
+        project = self.client("false")
+        self.partita("explore", project, "--set=docker-rules=off", code=1)
+        self.assertIn("known-failure", [it["name"] for it in self.report(
+            "explore", project, "--skip-known", "--trials=3")["excuses"]])
 
     def test_the_names_of_containers_resolve(self):
         write("visit.sh", "for name in shop-web-1 web.shop_net shop-web-1.shop_net; do",
@@ -256,6 +262,7 @@ class Docker(ComposeCase):
         self.assertRegex(self.text("run", self.client("/ring", "ring"), code=1),
                          "exited with code 1.* called io_uring_setup, .* as Docker does")
         self.partita("run", "old.schedule")
+        self.partita("run", self.client("/ring", "ring", security_opt=["seccomp:unconfined"]))
 
 
 if __name__ == "__main__":

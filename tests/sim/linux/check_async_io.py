@@ -129,11 +129,13 @@ class Refusals(ClusterCase):
             self.assertNotIn("warning", self.text("run", *command))
         self.assertNotIn("warning", self.text("run", self.OFF, "--", "false", code=1))
 
-    def test_a_ring_with_newer_flags_is_a_gap(self) -> None:
-        single_issuer = 1 << 12
-        [gap] = self.doctor(f"settings = (ctypes.c_uint * 30)(0, 0, {single_issuer})\n"
-                            "ctypes.CDLL(None).syscall(425, 1, settings)", code=4)["gaps"]
+    def test_newer_flags_are_a_gap_if_the_program_fails_without_a_ring(self) -> None:
+        start = ("ring = lambda flags: ctypes.CDLL(None).syscall("
+                 "425, 1, (ctypes.c_uint * 30)(0, 0, flags)); ring(1 << 12); ")
+        [gap] = self.doctor(start + "exit(1)", code=4)["gaps"]
         self.assertEqual(gap["call"], "io_uring_setup")
+        self.doctor(start + "ring(0); exit(1)", code=1)
+        self.doctor(start + "exit(0)")
 
     def test_only_a_refusal_that_the_undisturbed_trial_lacks_can_be_the_cause(self) -> None:
         steps = ("sleep 1", "fault kill n1", "sleep 1", "fault restart n1", "sleep 1")

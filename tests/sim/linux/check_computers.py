@@ -57,7 +57,8 @@ int main(int count, char **words) {
     const int both = PROT_WRITE | PROT_EXEC;
     prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
     if (strchr(words[1], 'w')) {
-        refuse(SYS_mprotect, 16, both, both, EACCES), refuse(SYS_mmap, 16, both, both, EACCES);
+        refuse(SYS_mprotect, 16, PROT_EXEC, PROT_EXEC, EACCES);
+        refuse(SYS_mmap, 16, both, both, EACCES);
     }
     if (strchr(words[1], 'm')) refuse(SYS_openat, 16, ~0, 1, EACCES);
     if (strchr(words[1], 'a')) refuse(SYS_mmap, 24, ~0, 0x104022, ENOMEM);
@@ -108,6 +109,15 @@ class Instructions(ComputerCase):
         self.assertEqual(self.words_of("python3", "-c", program),
                          self.words_of("python3", "-c", program))
 
+    def test_a_file_with_a_new_mode_has_them_too(self):
+        command = "sh", "-c", f"chmod 700 dice; {self.build('dice', DICE)}"
+        self.assertEqual(self.words_of(*command), self.words_of(*command))
+
+    def test_a_search_varies_them(self):
+        coin = self.build("coin", 'int main(void) { unsigned it; asm("rdrand %0" : "=r"(it));'
+                                  "return it % 32 == 3; }")
+        self.partita("explore", "--seed=1", "--trials=900", "--", coin, code=1)
+
     def test_a_search_with_coverage_passes_them(self):
         self.partita("explore", "--trials=5", "--coverage", "--", self.build("dice", DICE, "-g"))
 
@@ -138,6 +148,11 @@ class Policies(ComputerCase):
         self.search("w", code=1)
         self.confined("w", "doctor", code=0)
 
+    def test_the_library_of_cpp_works_without_writable_code(self):
+        subprocess.run(["g++", write("dice.cpp", "#include <random>",
+                                     "int main() { std::random_device{}(); }")], check=True)
+        self.confined("w", "run", "--", "./a.out", code=0)
+
     def test_a_computer_without_breakpoints_is_named(self):
         self.assertIn("forbids the breakpoints", self.search("wm", code=4))
         self.assertIn("forbids the breakpoints", self.confined("wm", "doctor", "true", code=2))
@@ -154,7 +169,9 @@ class Speeds(ComputerCase):
         self.build("work", COMPUTATION, "-DROUNDS=(1UL << 31)")
         words = "program", "--set=command=./work", "--watchdog=2m"
         self.partita("run", *words, "--set=loop-search=early")
-        self.assertEqual(self.report("run", *words, code=1)["trace_hash"], trace)
+        report = self.report("run", *words, code=1)
+        self.assertEqual(report["trace_hash"], trace)
+        self.assertIn("loop-search=early", report["hint"])
         [entry] = json.loads(self.partita("corpus", "list", "--json"))
         self.assertIn(trace, self.text("replay", entry["id"], "--watchdog=2m", code=1))
 

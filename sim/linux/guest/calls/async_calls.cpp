@@ -59,16 +59,17 @@ long check_ring_flags(const io_uring_params& parameters) {
         IORING_SETUP_IOPOLL | IORING_SETUP_SQPOLL | IORING_SETUP_SQ_AFF | IORING_SETUP_CQSIZE |
         IORING_SETUP_CLAMP | IORING_SETUP_ATTACH_WQ | IORING_SETUP_R_DISABLED |
         IORING_SETUP_SUBMIT_ALL | IORING_SETUP_COOP_TASKRUN | IORING_SETUP_TASKRUN_FLAG;
-    // Those up to Linux 6.15. Many programs try them first, and others cannot do without them.
+    // Those up to Linux 6.15. Many programs try them first, so the refusal is a gap only if
+    // the process then fails without a ring.
     constexpr unsigned newer_flags = ((1U << 18) - 1) & ~known_flags;
     const unsigned flags = parameters.flags;
     if (has(flags, ~(known_flags | newer_flags)) ||
         std::ranges::count(parameters.resv, 0U) != std::ssize(parameters.resv))
         return -EINVAL;
-    if (has(flags, newer_flags))
-        return missing("a ring with the flags " + std::to_string(flags & newer_flags) +
-                           " of Linux 5.19 or later, such as SINGLE_ISSUER,",
-                       -EINVAL);
+    if (has(flags, newer_flags)) {
+        this_process().refused_ring_flags = flags & newer_flags;
+        return -EINVAL;
+    }
     const bool has_thread = has(flags, IORING_SETUP_SQPOLL);
     if ((has(flags, IORING_SETUP_SQ_AFF) &&
          (!has_thread || parameters.sq_thread_cpu >= machine().processors)) ||
@@ -91,7 +92,7 @@ long queue_entries(unsigned wanted, unsigned entries_max, bool clamps) {
 
 long set_up_ring(unsigned entries, user<io_uring_params> pointer) {
     constexpr unsigned submissions_max = 32768;
-    if (machine().has_docker_rules)
+    if (machine().refuses_rings)
         return withhold_call("refused because of docker-rules=on, as Docker does", -EPERM);
     io_uring_params parameters = TRY(pointer.read());
     TRY(check_ring_flags(parameters));
@@ -109,6 +110,7 @@ long set_up_ring(unsigned entries, user<io_uring_params> pointer) {
         IORING_FEAT_NATIVE_WORKERS | IORING_FEAT_CQE_SKIP | IORING_FEAT_LINKED_FILE;
     auto ring = std::make_shared<uring>(parameters);
     TRY(pointer.write(parameters));
+    this_process().refused_ring_flags = 0;
     return add_descriptor(std::move(ring), O_CLOEXEC);
 }
 

@@ -191,7 +191,8 @@ void configure_machine(const protocol::configure& settings, std::string_view hom
     machine().memory_bytes_max = settings.memory_bytes_max;
     machine().is_debugged = settings.is_debugged != 0;
     machine().has_async_io = settings.has_async_io != 0;
-    machine().has_docker_rules = settings.has_docker_rules != 0;
+    machine().has_docker_resolver = settings.docker != protocol::docker_rules::none;
+    machine().refuses_rings = settings.docker == protocol::docker_rules::all;
     machine().is_patient = settings.is_patient != 0;
     machine().has_selection = settings.has_selection != 0;
     machine().has_report_symbols = settings.has_report_symbols != 0;
@@ -228,7 +229,8 @@ void add_host(const protocol::add_host& record, std::string_view data) {
     host.may_move = record.may_move != 0;
     while (!data.empty()) host.names.push_back(take_field(data));
     const auto first_docker_name = host.names.end() - record.docker_names;
-    if (machine().has_docker_rules) host.docker_names.assign(first_docker_name, host.names.end());
+    if (machine().has_docker_resolver)
+        host.docker_names.assign(first_docker_name, host.names.end());
     host.names.erase(first_docker_name, host.names.end());
     for (known_host& each : machine().hosts) {
         if (&each != &host && each.names.front() == host.names.front()) each.has_moved = true;

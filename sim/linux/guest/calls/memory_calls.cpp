@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include <processor/guest.hpp>
+
 #include "../async/uring.hpp"
 #include "../files/descriptor_table.hpp"
 #include "../host/link.hpp"
@@ -30,18 +32,6 @@ long checked_length(long address, std::size_t size) {
 long mapped_length(long address, std::size_t size) {
     const long bytes = TRY(checked_length(address, size));
     return own_memory().is_mapped(address, bytes) ? bytes : -ENOMEM;
-}
-
-/// std::random_device uses the rdseed instruction, which cannot be trapped, if the processor's
-/// vendor is Intel or AMD. Changes these names in the library's code, so that it asks the kernel.
-void hide_hardware_entropy(long address, long size, int protection) {
-    real(SYS_mprotect, address, size, PROT_READ | PROT_WRITE);
-    const std::string_view code(as<const char*>(address), as<std::size_t>(size));
-    for (const char* vendor : {"Genu", "Auth"}) {
-        for (auto index = code.find(vendor); index != code.npos; index = code.find(vendor, index))
-            as<char*>(address)[index] = '-';
-    }
-    real(SYS_mprotect, address, size, protection);
 }
 
 long map_anonymous(map_request request, bool may_write = true) {
@@ -75,10 +65,10 @@ long map_description(map_request request, description& target) {
     }
     request.source = source;
     const long address = TRY(own_memory().map(request));
-    if (has(request.protection, PROT_EXEC) && !is_shared &&
-        file->path.find("/libstdc++.so.6") != std::string::npos) {
+    if (has(request.protection, PROT_EXEC) && has(request.protection, PROT_READ) && !is_shared) {
         const long size = std::clamp(file->status.st_size - request.offset, 0L, request.bytes);
-        hide_hardware_entropy(address, size, request.protection);
+        adapt_library(file->path, {as<const char*>(address), as<std::size_t>(size)},
+                      request.protection);
     }
     return address;
 }

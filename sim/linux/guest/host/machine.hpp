@@ -68,7 +68,8 @@ struct machine_settings {
     long memory_bytes_max = 0;  ///< 0: memory is not measured
     bool is_debugged = false;
     bool has_async_io = false;
-    bool has_docker_rules = false;  ///< it refuses io_uring, and its resolver shuffles
+    bool has_docker_resolver = false;  ///< see protocol::docker_rules
+    bool refuses_rings = false;
     bool has_selection = false;
     std::string selection;  ///< empty until a program has asked for it
     bool has_report_symbols = true;

@@ -146,7 +146,7 @@ std::string answer_query(std::string_view query) {
     const unsigned type = dns_word_at(question, name.size());
     auto records = find_dns_records(name, type);
     if (!records) return header(dns_no_such_name, 1, 0) + question;
-    if (machine().has_docker_rules) shuffle_answers(*records);
+    if (machine().has_docker_resolver) shuffle_answers(*records);
     std::string response = header(0, 1, records->size()) + question;
     for (const std::string& data : *records) {
         response += dns_word(dns_name_of_question) + dns_word(type) + dns_word(dns_class_internet) +

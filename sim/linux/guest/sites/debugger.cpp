@@ -95,8 +95,7 @@ void receive_debugger_record(const protocol::record& next) {
 void report_death(int status) {
     const thread& self = this_thread();
     const int signal = WTERMSIG(status);
-    if (signal == SIGSEGV || signal == SIGBUS || signal == SIGILL || signal == SIGFPE ||
-        signal == SIGABRT) {
+    if (is_crash(status)) {
         send_position(self);
         send(protocol::thread_crashed{signal}, self.owner->name);
     }

@@ -30,13 +30,29 @@ const std::vector<std::uint32_t>& uncontrolled_in(const mapping_source& source) 
     return entry->second;
 }
 
+/// The simulator reads only the real file. The trial has a copy after any change, even by chmod.
+bool is_as_in_real_file(const mapping_source& source, long offset) {
+    constexpr long compared_bytes = 64;
+    if (!source.content->is_in_memory()) return true;
+    const long descriptor = real(SYS_openat, AT_FDCWD, real_path(source.name).c_str(), O_RDONLY);
+    if (descriptor < 0) return false;
+    const long start = std::max(offset - compared_bytes / 2, 0L);
+    std::array<char, compared_bytes> original{};
+    std::array<char, compared_bytes> copy{};
+    real(SYS_pread64, descriptor, original.data(), compared_bytes, start);
+    real(SYS_close, descriptor);
+    return source.content->read(copy.data(), compared_bytes, start) > 0 && copy == original;
+}
+
 void control_range(long start, const mapping& range) {
     constexpr char replacement = as<char>(processor::controlled_byte);
     for (const std::uint32_t offset : uncontrolled_in(*range.source)) {
         const long address = start + offset - range.offset;
         if (address < start || address >= range.end) continue;
         auto byte = user<std::uint8_t>{address}.read();
-        if (!byte.ok() || *byte != processor::uncontrolled_byte) continue;
+        if (!byte.ok() || *byte != processor::uncontrolled_byte ||
+            !is_as_in_real_file(*range.source, offset))
+            continue;
         write_code_bytes(address, {&replacement, 1}, range.protection);
         uncontrolled->has_replaced = true;
     }
@@ -49,9 +65,8 @@ void control_new_code() {
     if (!std::exchange(memory.has_uncontrolled_code, false) || !machine().controls_instructions)
         return;
     for (const auto& [start, range] : memory.ranges()) {
-        // The simulator cannot read a file that the trial has written.
         if (has(range.protection, PROT_EXEC) && range.source && range.source->content &&
-            !range.source->content->is_in_memory() && !range.is_shared())
+            !range.is_shared())
             control_range(start, range);
     }
 }

@@ -6,6 +6,7 @@
 #include "../host/link.hpp"
 #include "../host/machine.hpp"
 #include "children.hpp"
+#include "gaps.hpp"
 #include "scheduler.hpp"
 #include "signals.hpp"
 
@@ -97,12 +98,6 @@ void give_children_away(process& parent) {
     }
 }
 
-bool is_crash(int status) {
-    const int signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
-    return signal == SIGSEGV || signal == SIGBUS || signal == SIGILL || signal == SIGFPE ||
-           signal == SIGABRT;
-}
-
 void leave_job(const process& member, int handled_fault) {
     job_state& job = (*jobs)[member.job];
     const int status = *member.status;
@@ -184,7 +179,17 @@ void exit_thread(int status) {
     end_thread(self);
 }
 
+bool is_crash(int status) {
+    constexpr std::array signals{SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGABRT, processor::trap_signal};
+    return WIFSIGNALED(status) && std::ranges::count(signals, WTERMSIG(status)) != 0;
+}
+
 void exit_process(int status) {
+    if (const unsigned flags = this_process().refused_ring_flags;
+        flags != 0 && status != 0 && status != SIGKILL && status != SIGTERM)
+        missing(row_family::call, SYS_io_uring_setup,
+                "a ring with the newer flags " + std::to_string(flags) + ", such as SINGLE_ISSUER,",
+                0);
     death_hook(status);
     thread& self = this_thread();
     process& owner = *self.owner;

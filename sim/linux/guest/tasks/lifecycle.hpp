@@ -49,4 +49,7 @@ void continue_process(process&);
 /// The details of SIGCHLD and waitid for a status of the child.
 siginfo_t describe_change(const process& child, int status);
 
+/// Whether a process with this status of wait() has ended by a fault or an abort.
+bool is_crash(int status);
+
 }  // namespace partita::guest

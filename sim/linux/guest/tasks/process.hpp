@@ -260,7 +260,8 @@ struct process {
     std::map<int, long> settings;  ///< by option of prctl: values that are only read back
     bool has_executed = false;     ///< has called execve since its fork
     bool has_sanitizer = false;
-    bool has_ignored_abort = false;  ///< only process 1 can
+    unsigned refused_ring_flags = 0;  ///< unless it has set up a ring of io_uring since
+    bool has_ignored_abort = false;   ///< only process 1 can
 
     // See children.hpp.
     bool is_supervised = false;

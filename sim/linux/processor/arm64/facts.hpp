@@ -6,6 +6,7 @@
 #include <sys/syscall.h>
 
 #include <array>
+#include <csignal>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -68,6 +69,9 @@ inline constexpr Elf64_Half elf_machine = EM_AARCH64;
 inline constexpr std::array<std::uint32_t, 2> import_relocations{R_AARCH64_JUMP_SLOT,
                                                                  R_AARCH64_GLOB_DAT};
 inline constexpr std::string_view vdso_prefix = "__kernel_";
+
+/// Of `__builtin_trap()`.
+inline constexpr int trap_signal = SIGTRAP;
 
 /// No instruction has a highest byte of 0.
 inline constexpr std::uint8_t breakpoint_byte = 0;

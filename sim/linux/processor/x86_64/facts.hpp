@@ -7,6 +7,7 @@
 #include <sys/ucontext.h>
 
 #include <array>
+#include <csignal>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -72,6 +73,9 @@ inline constexpr Elf64_Half elf_machine = EM_X86_64;
 inline constexpr std::array<std::uint32_t, 2> import_relocations{R_X86_64_JUMP_SLOT,
                                                                  R_X86_64_GLOB_DAT};
 inline constexpr std::string_view vdso_prefix = "__vdso_";
+
+/// Of `__builtin_trap()`.
+inline constexpr int trap_signal = SIGILL;
 
 /// Makes any instruction trap if it is at this offset: `int3`.
 inline constexpr std::uint8_t breakpoint_byte = 0xcc;

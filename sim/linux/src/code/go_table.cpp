@@ -15,6 +15,7 @@ constexpr std::uint32_t version_1_18 = 0xfffffff0;
 constexpr std::uint32_t version_1_20 = 0xfffffff1;
 constexpr std::uint64_t word = 8;
 constexpr std::uint64_t field = 4;
+constexpr std::uint64_t length_unit_byte = 6;  // of the header
 
 enum header_word : std::uint8_t { count = 1, text = 3, names, units, files, values, entries };
 enum module_word : std::uint8_t { module_text = 22, trees_min = 38, trees_max = 48 };
@@ -111,6 +112,8 @@ std::vector<go_table::function> go_table::functions() const {
 std::vector<go_table::run> go_table::runs_at(const function& owner, std::uint64_t field) const {
     const std::uint64_t offset = go_layout::field_at(owner.details, field);
     std::string_view bytes = go_layout::rest(part(go_layout::values), offset);
+    const std::uint64_t unit =
+        go_layout::number_at<std::uint8_t>(section_, go_layout::length_unit_byte);
     std::vector<run> runs;
     std::uint32_t value = UINT32_MAX;
     for (std::uint64_t start = owner.start; offset != 0 && start < owner.end;
@@ -118,8 +121,8 @@ std::vector<go_table::run> go_table::runs_at(const function& owner, std::uint64_
         const std::uint32_t change = go_layout::take_number(bytes);
         if (change == 0 && !runs.empty()) break;
         value += change % 2 != 0 ? ~(change / 2) : change / 2;
-        runs.push_back(
-            {start, start + go_layout::take_number(bytes), static_cast<std::int32_t>(value)});
+        runs.push_back({start, start + unit * go_layout::take_number(bytes),
+                        static_cast<std::int32_t>(value)});
     }
     return runs;
 }

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <map>
 #include <memory>
 #include <tuple>
@@ -37,6 +38,23 @@ std::string offset_records(const std::vector<std::uint32_t>& offsets) {
                                 bytes.substr(done, protocol::data_bytes_max));
     }
     return records;
+}
+
+std::optional<std::uint64_t> unwind_tables::start_before(std::uint64_t address) const {
+    Dwarf_Frame* frame = nullptr;
+    if (dwarf_cfi_addrframe(tables_.get(), address, &frame) != 0) return std::nullopt;
+    Dwarf_Addr start = 0;
+    bool is_signal_frame = false;  // these begin inside an instruction
+    dwarf_frame_info(frame, &start, nullptr, &is_signal_frame);
+    std::free(frame);
+    return is_signal_frame ? std::nullopt : std::optional(start);
+}
+
+std::optional<std::uint64_t> function_start_before(const std::string& real_file,
+                                                   std::uint64_t address) {
+    const code_file* const file = code_file::open(real_file);
+    const code_file::function* const owner = file == nullptr ? nullptr : file->function_at(address);
+    return owner == nullptr ? std::nullopt : std::optional(owner->start);
 }
 
 std::vector<code_segment> code_segments_of(Elf* elf) {

@@ -35,6 +35,8 @@ std::vector<call_support> supported_calls() {
     return all;
 }
 
+std::string trap_signal_name() { return std::string("SIG") + sigabbrev_np(processor::trap_signal); }
+
 std::string_view processor_name() { return processor::name; }
 
 bool has_single_steps() { return processor::has_single_steps; }

@@ -254,7 +254,9 @@ std::string configuration_records(const program& target, const machine_files& fi
                             .hang_ms = static_cast<std::uint32_t>(program_hang_time.count()),
                             .memory_bytes_max = static_cast<std::int64_t>(target.memory_bytes_max),
                             .is_debugged = mode.is_debugged,
-                            .has_docker_rules = target.has_docker_rules,
+                            .docker = !target.has_docker_rules ? protocol::docker_rules::none
+                                      : target.is_unconfined   ? protocol::docker_rules::resolver
+                                                               : protocol::docker_rules::all,
                             .controls_instructions = target.controls_instructions,
                             .has_async_io = target.has_async_io,
                             .has_report_symbols = target.has_report_symbols,

@@ -43,6 +43,8 @@ struct translation {
     /// By machine: further names that Docker resolves. They depend on the project's directory, so
     /// the text lacks them.
     std::map<std::string, std::vector<std::string>> docker_names{};
+    /// The machines that do not have Docker's default profile of seccomp.
+    std::set<std::string> unconfined{};
 
     /// The first refusal with its remedy, if there is one.
     [[nodiscard]] std::optional<std::string> refusal() const;

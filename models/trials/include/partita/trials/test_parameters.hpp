@@ -25,8 +25,8 @@ inline constexpr std::string_view today_parameter = "today";
 
 /// Every application of programs has the next two. A trial adds to this one itself.
 inline constexpr std::string_view loop_sites_parameter = "loop-sites";
-/// With `late`, a loop that may be finite gets a
-/// site only once it has outlasted the watchdog, so the computer's speed does not change the trace.
+/// With `late`, a loop that may be finite gets a site only once it has outlasted the watchdog, so
+/// the computer's speed does not change the trace.
 inline constexpr std::string_view loop_search_parameter = "loop-search";
 
 /// Of the first three checks in docs/calls.md. The others belong to `exits` and `recovers`.

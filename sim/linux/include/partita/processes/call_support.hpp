@@ -22,6 +22,8 @@ struct call_support {
 
 /// `x86-64` or `arm64`.
 [[nodiscard]] std::string_view processor_name();
+/// With which `__builtin_trap()` ends a process here, such as `SIGILL`.
+[[nodiscard]] std::string trap_signal_name();
 /// Whether threads can stall at instructions, loops can be paused, and programs can be debugged.
 [[nodiscard]] bool has_single_steps();
 

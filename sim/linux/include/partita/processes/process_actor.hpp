@@ -97,6 +97,7 @@ struct program {
     bool controls_instructions = true;
     /// As under Docker, io_uring is refused, and each answer of the resolver has a random order.
     bool has_docker_rules = false;
+    bool is_unconfined = false;  ///< io_uring works despite has_docker_rules
     /// Whether a loop that may be finite is reported only once it has outlasted the watchdog.
     bool is_patient = false;
 };

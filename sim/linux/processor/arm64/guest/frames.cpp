@@ -18,6 +18,20 @@ _aarch64_ctx* first_record_in(const ucontext_t& context) {
     return as<_aarch64_ctx*>(context.uc_mcontext.__reserved);
 }
 
+constinit bool had_large_vectors = false;
+
+bool has_large_vectors(const ucontext_t& context) {
+    // Without registers, their records have only a header.
+    for (const _aarch64_ctx* record = first_record_in(context); record->size != 0;
+         record = as<const _aarch64_ctx*>(as<long>(record) + record->size)) {
+        if (record->magic == EXTRA_MAGIC ||
+            ((record->magic == SVE_MAGIC || record->magic == ZA_MAGIC) &&
+             record->size > sizeof(sve_context)))
+            return true;
+    }
+    return false;
+}
+
 }  // namespace
 
 // The stack pointer, the instruction pointer and the flags follow the other registers.
@@ -45,6 +59,15 @@ void read_registers(thread& self, const ucontext_t& context) {
     self.registers[flags_register] &= condition_flags;
     self.vector_registers.assign(vectors_in(context));
 }
+
+void save_registers(thread& self, const ucontext_t& context) {
+    read_registers(self, context);
+    had_large_vectors = has_large_vectors(context);
+    // A program sets it without a system call.
+    asm volatile("mrs %0, tpidr_el0" : "=r"(self.thread_pointer));
+}
+
+bool has_lost_vectors() { return had_large_vectors; }
 
 long push_signal_frame(thread& self, long top, const signal_action& action,
                        const siginfo_t& details, const signal_context& context) {

@@ -24,5 +24,7 @@ inline constexpr std::size_t vector_bytes = sizeof(fpsimd_context) - sizeof(_aar
 void write_registers(ucontext_t&, const register_word* registers, std::span<const char> vectors);
 /// Requires: the first record is that of the vector registers, as Linux has it.
 void read_registers(thread&, const ucontext_t&);
+/// Whether the last real context had larger vector registers in use. A call may discard those.
+bool has_lost_vectors();
 
 }  // namespace partita::guest

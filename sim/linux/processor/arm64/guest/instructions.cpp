@@ -3,6 +3,7 @@
 #include <guest/base/user_memory.hpp>
 #include <guest/host/machine.hpp>
 #include <guest/tasks/scheduler.hpp>
+#include <guest/tasks/signals.hpp>
 #include <processor/guest.hpp>
 
 #include "frames.hpp"
@@ -36,7 +37,11 @@ void complete_read(std::uint32_t instruction, register_word* registers, long val
 bool emulate_counter(thread& self, const siginfo_t& details) {
     const std::uint32_t instruction = faulting_instruction(details, self.registers.data());
     const system_register source = processor::system_register_in(instruction);
-    if (source != system_register::counter && source != system_register::frequency) return false;
+    const bool is_read = source == system_register::counter || source == system_register::frequency;
+    if (has_lost_vectors() && (is_read || has_handler(*self.owner, details.si_signo)))
+        reach_limit("unsupported program: " + self.owner->name +
+                    " uses SVE or SME, whose registers Partita cannot keep across a fault");
+    if (!is_read) return false;
     count_clock_read();
     complete_read(instruction, self.registers.data(),
                   source == system_register::counter ? now() : second);
@@ -51,6 +56,8 @@ bool emulate_uncontrolled(const siginfo_t& details, ucontext_t& context) {
     registers[flags_register] &= ~condition_flags;  // it has succeeded
     return true;
 }
+
+void adapt_library(std::string_view, std::string_view, int) {}
 
 void flush_code(long address) {
     asm volatile("dc cvau, %0; dsb ish; ic ivau, %0; dsb ish; isb" : : "r"(address) : "memory");

@@ -43,12 +43,6 @@ std::span<const char> first_vectors_in(const ucontext_t& context) {
     return zeros;
 }
 
-void save_registers(thread& self, const ucontext_t& context) {
-    read_registers(self, context);
-    // A program sets it without a system call.
-    asm volatile("mrs %0, tpidr_el0" : "=r"(self.thread_pointer));
-}
-
 // Before it delivers the signal, Linux takes the first argument for the call's result. So -512 to
 // -516, as for the `kill` of such a group, restart the call or become -EINTR.
 void restore_call(thread& self, const siginfo_t& details) {

@@ -54,6 +54,16 @@ std::optional<std::uint64_t> constant_of(std::uint32_t word, std::uint64_t addre
     return load.target_of(word, address);
 }
 
+/// Whether an instruction from `start` on loads a constant that covers `offset`.
+bool is_in_constants(std::string_view code, std::size_t start, std::size_t offset) {
+    constexpr std::size_t constant_bytes_max = 16;
+    for (std::size_t index = start; index < offset; index += instruction_bytes) {
+        const auto data = constant_of(instruction_at(code, index), index);
+        if (data && *data <= offset && offset < *data + constant_bytes_max) return true;
+    }
+    return false;
+}
+
 }  // namespace
 
 std::vector<instruction_site> sites_in(const code_file&, const code_file::function&) { return {}; }
@@ -96,14 +106,20 @@ void add_control_flow(const code_file& file, const code_file::function& owner, c
     if (has_hidden_targets) flow.blocks.insert(flow.blocks.end(), detached.begin(), detached.end());
 }
 
-// Only one word of data in 27 million looks like such an instruction.
-std::vector<std::uint32_t> find_uncontrolled(Elf* elf, const std::string&) {
+// Constants between the functions, and at their ends, can have the same bytes.
+std::vector<std::uint32_t> find_uncontrolled(Elf* elf, const std::string& real_file) {
+    const unwind_tables tables(elf);
     std::vector<std::uint32_t> offsets;
     for (const code_segment& segment : code_segments_of(elf)) {
         for (std::size_t offset = 0; offset + instruction_bytes <= segment.bytes.size();
              offset += instruction_bytes) {
-            if (processor::system_register_in(instruction_at(segment.bytes, offset)) !=
+            if (processor::system_register_in(instruction_at(segment.bytes, offset)) ==
                 processor::system_register::none)
+                continue;
+            auto start = tables.start_before(segment.address + offset);
+            if (!start) start = function_start_before(real_file, segment.address + offset);
+            if (start && *start >= segment.address &&
+                !is_in_constants(segment.bytes, *start - segment.address, offset))
                 offsets.push_back(static_cast<std::uint32_t>(segment.offset + offset +
                                                              processor::breakpoint_offset));
         }

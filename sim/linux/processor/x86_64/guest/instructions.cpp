@@ -2,6 +2,7 @@
 
 #include <guest/base/user_memory.hpp>
 #include <guest/host/machine.hpp>
+#include <guest/memory/code_changes.hpp>
 #include <guest/tasks/scheduler.hpp>
 #include <processor/guest.hpp>
 
@@ -60,6 +61,17 @@ bool emulate_uncontrolled(const siginfo_t& details, ucontext_t& context) {
                         : random & UINT32_MAX;
     registers[REG_EFL] = (registers[REG_EFL] & ~arithmetic_flags) | carry_flag;
     return true;
+}
+
+// std::random_device uses rdseed if the processor's vendor is Intel or AMD. Without these names in
+// its library, it asks the kernel on every computer. Stored schedules have those calls.
+void adapt_library(std::string_view path, std::string_view code, int protection) {
+    if (path.find("/libstdc++.so.6") == path.npos) return;
+    for (const char* vendor : {"Genu", "Auth"}) {
+        for (auto index = code.find(vendor); index != code.npos;
+             index = code.find(vendor, index + 1))
+            write_code_bytes(as<long>(&code[index]), "-", protection);
+    }
 }
 
 void flush_code(long) {}

@@ -1,11 +1,8 @@
 #include <Zydis/Zydis.h>
-#include <elfutils/libdw.h>
 
 #include <algorithm>
 #include <array>
 #include <climits>
-#include <cstdlib>
-#include <memory>
 
 #include "../../simulator.hpp"
 #include "code/go_names.hpp"
@@ -242,25 +239,6 @@ bool is_uncontrolled_at(std::string_view bytes, std::size_t offset, bool skips_e
     return false;
 }
 
-/// The tables for exceptions have the start of an instruction shortly before most addresses, and
-/// are much quicker to read than the symbols.
-std::optional<std::uint64_t> unwind_start_before(Dwarf_CFI* tables, std::uint64_t address) {
-    Dwarf_Frame* frame = nullptr;
-    if (dwarf_cfi_addrframe(tables, address, &frame) != 0) return std::nullopt;
-    Dwarf_Addr start = 0;
-    bool is_signal_frame = false;  // these begin inside an instruction
-    dwarf_frame_info(frame, &start, nullptr, &is_signal_frame);
-    std::free(frame);
-    return is_signal_frame ? std::nullopt : std::optional(start);
-}
-
-std::optional<std::uint64_t> function_start_before(const std::string& real_file,
-                                                   std::uint64_t address) {
-    const code_file* const file = code_file::open(real_file);
-    const code_file::function* const owner = file == nullptr ? nullptr : file->function_at(address);
-    return owner == nullptr ? std::nullopt : std::optional(owner->start);
-}
-
 /// Decoding from any address soon finds the real instructions, so this excludes nearly all bytes
 /// that only look like one.
 bool may_be_uncontrolled_at(std::string_view code, std::size_t offset) {
@@ -275,15 +253,14 @@ bool may_be_uncontrolled_at(std::string_view code, std::size_t offset) {
 // Data between the functions can have the same bytes, so each match must decode from a known start.
 std::vector<std::uint32_t> find_uncontrolled(Elf* elf, const std::string& real_file) {
     constexpr auto operation = static_cast<char>(processor::uncontrolled_byte);
-    const std::unique_ptr<Dwarf_CFI, int (*)(Dwarf_CFI*)> tables(dwarf_getcfi_elf(elf),
-                                                                 dwarf_cfi_end);
+    const unwind_tables tables(elf);
     std::vector<std::uint32_t> offsets;
     for (const code_segment& segment : code_segments_of(elf)) {
         const std::string_view code = segment.bytes;
         for (std::size_t offset = code.find(operation, 1); offset < code.size() - 1;
              offset = code.find(operation, offset + 1)) {
             if (code[offset - 1] != '\x0f' || (code[offset + 1] & 0xf0) != 0xf0) continue;
-            auto start = unwind_start_before(tables.get(), segment.address + offset);
+            auto start = tables.start_before(segment.address + offset);
             if (!start && may_be_uncontrolled_at(code, offset))
                 start = function_start_before(real_file, segment.address + offset);
             if (!start || *start < segment.address) continue;
