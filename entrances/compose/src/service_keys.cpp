@@ -94,7 +94,7 @@ void drop_capabilities(machine_lines& lines, const json_reader& value) {
 
 void add_security(machine_lines& lines, const json_reader& value) {
     for (const std::string& each : texts_of(value)) {
-        if (each.starts_with("seccomp")) {
+        if (each.starts_with("seccomp") && !each.ends_with("builtin")) {
             const auto& machines = lines.service.machines;
             lines.project.result.unconfined.insert(machines.begin(), machines.end());
             if (each.ends_with("unconfined")) continue;

@@ -149,6 +149,12 @@ class Leaks(GoCase):
         self.module({"Send": body % 1})
         self.assertIn("fixed: TestSend", self.text(*command))
 
+    def test_a_deadlock_that_go_reports_itself_has_the_line_of_its_test(self):
+        self.module({"Stuck": "<-make(chan int)"})
+        subprocess.run(["go", "test", "-vet=off", "-c", "-o", "stuck"], check=True)
+        self.assertRegex(self.text("test", "--once", "--", "./stuck", code=1),
+                         r"asleep.*TestStuck \(shop_test.go:\d+\)")
+
     def test_a_known_one_hides_no_other_of_its_test(self):
         old = "go func() { <-make(chan int) }(); racy(); time.Sleep(time.Millisecond)"
         self.module({"Two": old}, "func racy() {}")

@@ -42,8 +42,8 @@ line_role continues_go_panic(std::string_view line, report_lines) {
         starts_with_any(line, {"goroutine ", "[signal ", "created by ", "...", "runtime stack:"}));
 }
 
-/// After a timeout, Go prints all goroutines, and begins with that of its alarm. Returns the first
-/// test that does not merely wait for other tests, or else the whole report.
+/// After a timeout or a deadlock, Go prints all goroutines, and begins with one of its own. Returns
+/// the first test that does not merely wait for other tests, or else the whole report.
 report_lines unfinished_go_test_in(report_lines report) {
     for (auto begin = report.begin(); begin != report.end(); ++begin) {
         if (!begin->starts_with("goroutine ")) continue;
@@ -58,10 +58,11 @@ report_lines unfinished_go_test_in(report_lines report) {
 }
 
 error_list read_go_panic(report_lines report) {
-    const bool is_timeout = report.front().starts_with("panic: test timed out after ");
+    const bool has_all = starts_with_any(
+        report.front(), {"panic: test timed out after ", "fatal error: all goroutines are asleep"});
     return {{.type = std::string(before(report.front(), ": ")),
              .message = std::string(before(after(report.front(), ": "), " [recovered")),
-             .frames = go_frames(is_timeout ? unfinished_go_test_in(report) : report)}};
+             .frames = go_frames(has_all ? unfinished_go_test_in(report) : report)}};
 }
 
 //     WARNING: DATA RACE
