@@ -60,7 +60,9 @@ export PATH=/usr/bin:/usr/sbin HOME=/root LANG=C.UTF-8
 busybox mount -t proc proc /proc
 busybox mount -t sysfs sys /sys
 busybox mount -t devtmpfs dev /dev
+busybox mount -t cgroup2 cgroup /sys/fs/cgroup
 ln -s /proc/self/fd /dev/fd
+ln -s fd/0 /dev/stdin && ln -s fd/1 /dev/stdout && ln -s fd/2 /dev/stderr
 mkdir /dev/shm && busybox mount -t tmpfs shm /dev/shm
 busybox ip link set lo up
 bash -ec $(printf %q "$2") </dev/null 2>&1 | cat
