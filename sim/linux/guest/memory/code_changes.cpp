@@ -24,7 +24,10 @@ void force_write(long address, std::string_view bytes) {
 
 bool try_write(long address, std::string_view bytes) {
     if (copy_to_user(address, bytes.data(), bytes.size()) != 0) return false;
-    flush_code(address);
+    constexpr long line_bytes_min = 16;  // of a cache
+    for (long line = address & -line_bytes_min; line < address + std::ssize(bytes);
+         line += line_bytes_min)
+        flush_code(line);
     return true;
 }
 

@@ -45,7 +45,12 @@ bool is_as_in_real_file(const mapping_source& source, long offset) {
 }
 
 void control_range(long start, const mapping& range) {
-    constexpr char replacement = as<char>(processor::controlled_byte);
+    // Each write costs a fault and two real calls, so a page gets only one.
+    long first = 0;
+    std::string changed;
+    const auto write = [&] {
+        if (!changed.empty()) write_code_bytes(first, std::exchange(changed, {}), range.protection);
+    };
     for (const std::uint32_t offset : uncontrolled_in(*range.source)) {
         const long address = start + offset - range.offset;
         if (address < start || address >= range.end) continue;
@@ -53,9 +58,15 @@ void control_range(long start, const mapping& range) {
         if (!byte.ok() || *byte != processor::uncontrolled_byte ||
             !is_as_in_real_file(*range.source, offset))
             continue;
-        write_code_bytes(address, {&replacement, 1}, range.protection);
+        if (address / page_bytes != first / page_bytes) {
+            write();
+            first = address;
+        }
+        changed.append(as<const char*>(first + std::ssize(changed)), as<const char*>(address));
+        changed += as<char>(processor::controlled_byte);
         uncontrolled->has_replaced = true;
     }
+    write();
 }
 
 }  // namespace
