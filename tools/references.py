@@ -101,9 +101,9 @@ def main() -> int:
     except (OSError, subprocess.CalledProcessError) as error:
         parser.exit(2, f"{parser.prog}: {error}\n")
     pages = {
-        "commands.md": commands_page(texts),
-        "faults.md": faults_page(options.program),
-        "linux-calls.md": output_of(options.program, "doctor", "--table"),
+        "common/commands.md": commands_page(texts),
+        "common/faults.md": faults_page(options.program),
+        "programs/linux-calls.md": output_of(options.program, "doctor", "--table"),
     }
     problems = [gap for command, text in texts.items() for gap in gaps_in(command, text)]
     for name, page in pages.items():

@@ -56,7 +56,7 @@ int print_faults(const session& invocation, const faults_arguments& args) {
         "EVENT    with 'at': send|receive MESSAGE, VERB FILE or timer TYPE #1;\n"
         "             for crash, restart, kill and stop also command #1 and end #1\n"
         "         with 'after' or 'until': MESSAGE, NODE at timer TYPE #1,\n"
-        "             NODE at command #1, and others in docs/schedules.md\n"
+        "             NODE at command #1, and others in docs/common/schedules.md\n"
         "VERB     " +
         joined(disk_verbs, "|") +
         "; for writeback, no sync,\n             but also attributes and clear\nFILE     db #1\n");

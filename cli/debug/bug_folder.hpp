@@ -19,8 +19,8 @@ struct exported_trial {
 };
 
 /// Writes a folder with which a maintainer sees the failure on Linux, without Partita; see
-/// docs/debugging.md. Returns a line that describes it. Throws failure, and then writes nothing.
-/// Requires: the directory is new or empty.
+/// docs/programs/debugging.md. Returns a line that describes it. Throws failure, and then writes
+/// nothing. Requires: the directory is new or empty.
 std::string export_bug_folder(const exported_trial&, const std::filesystem::path& directory);
 
 }  // namespace partita::cli

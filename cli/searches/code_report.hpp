@@ -11,7 +11,7 @@
 #include <partita/runtime/code_coverage.hpp>
 #include <partita/trials/application.hpp>
 
-/// `explore --coverage`; see docs/coverage.md.
+/// `explore --coverage`; see docs/programs/coverage.md.
 namespace partita::cli {
 
 struct code_options {

@@ -10,7 +10,7 @@
 #include <partita/schedules/shrink.hpp>
 #include <partita/trials/application.hpp>
 
-/// When two failures are one bug; see "Causes" in docs/explore.md.
+/// When two failures are one bug; see "Causes" in docs/common/explore.md.
 namespace partita::engine {
 
 /// When a fault does its harm.

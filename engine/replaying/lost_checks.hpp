@@ -10,7 +10,7 @@
 
 /// A replay that holds shows a fix only if it could have failed. These functions find the checks
 /// that a counterexample has lost, and return the reason why it is stale. The rules are in
-/// docs/replay.md.
+/// docs/common/replay.md.
 namespace partita::engine {
 
 /// Adds to the inputs what lost_property() compares with. Requires: store_origin() has run.

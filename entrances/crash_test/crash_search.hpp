@@ -12,7 +12,7 @@
 #include <partita/schedules/trial.hpp>
 #include <partita/workers/isolation.hpp>
 
-/// Tries the states of a crash test; see docs/crash-test.md.
+/// Tries the states of a crash test; see docs/programs/crash-test.md.
 namespace partita::engine {
 
 inline constexpr std::chrono::minutes usual_crash_budget{3};

@@ -1,5 +1,5 @@
-// Two small applications for docs/talk.md: `transfer` shows channels and interposition, and `chat`
-// shows reliable and causal delivery.
+// Two small applications for docs/actors/talk.md: `transfer` shows channels and interposition, and
+// `chat` shows reliable and causal delivery.
 
 #include <partita/cli/program.hpp>
 #include <partita/partita.hpp>

@@ -33,7 +33,7 @@ violates() {
 }
 
 ls root/usr/share/{man/man1/partita.1,bash-completion/completions/partita} \
-    "$documents"/{copyright,docs/installing.md}
+    "$documents"/{copyright,docs/common/installing.md}
 test -x "$documents/deploy/campaign/on_slurm"
 test -x examples/processes/redis_client.py
 

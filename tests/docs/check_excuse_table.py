@@ -11,10 +11,11 @@ table = root / "schedules/src/excuses.cpp"
 rows = re.findall(r'excuse_row\{\s*excuse::(\w+),\s*"([\w-]+)"', table.read_text())
 sources = "".join(it.read_text() for folder in ("models", "engine", "entrances", "cli")
                   for it in (root / folder).rglob("*.cpp"))
-listed = set(re.findall(r"^\| `([\w-]+)` \|", (root / "docs/excuses.md").read_text(), re.MULTILINE))
+page = (root / "docs/programs/excuses.md").read_text()
+listed = set(re.findall(r"^\| `([\w-]+)` \|", page, re.MULTILINE))
 problems = [f"no rule grants {name}" for value, name in rows
             if not re.search(rf"excuse::{value}\b", sources)]
-problems += [f"only one of the table and docs/excuses.md has {it}"
+problems += [f"only one of the table and docs/programs/excuses.md has {it}"
              for it in sorted(listed ^ {name for _, name in rows})]
 tests = "".join(it.read_text() for pattern in ("check_*.py", "*_test.cpp")
                 for it in (root / "tests").rglob(pattern) if it.name not in SAMPLE_USERS)

@@ -9,8 +9,8 @@ shift 4
 rm -rf "$work"
 mkdir -p "$work"
 cmake --install "$build" --prefix "$work/prefix" >/dev/null
-pages=(campaigns schedules maelstrom checking tutorial/README properties fault-tests exhaust)
-pages+=(explaining-actors)
+pages=(common/{campaigns,schedules,checking} programs/maelstrom tutorial/README)
+pages+=(actors/{properties,fault-tests,exhaust,explaining-actors})
 variables=("CMAKE_PREFIX_PATH=$work/prefix" "PATH=$work/prefix/bin:$PATH")
 variables+=("PARTITA_CACHE=$work/cache" "$@")
 
@@ -25,11 +25,11 @@ while read -r page; do
     "$python" -B "$source/tests/docs/run_guide.py" "$source/$page" "$work/$page" "${variables[@]}"
 done <"$source/tests/docs/installed_pages.txt"
 # The pictures of explaining-actors.md are what its commands write. To update one, copy it.
-for picture in "$work"/explaining-actors/*.svg; do
+for picture in "$work"/actors/explaining-actors/*.svg; do
     cmp "$picture" "$source/docs/plots/$(basename "$picture")"
 done
 if ! command -v redis-server >/dev/null; then
     echo "skipped: one page needs redis-server; all other pages agree"
     exit 77
 fi
-run_page clients
+run_page programs/cluster-files

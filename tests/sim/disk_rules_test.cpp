@@ -1,4 +1,4 @@
-// The rules in docs/disks.md, one example each.
+// The rules in docs/programs/disks.md, one example each.
 
 #include <gtest/gtest.h>
 

@@ -127,7 +127,7 @@ TEST_P(from_one_to_the_next, no_message_is_lost_and_no_node_is_reported_down) {
 std::vector<changes> all_changes() {
     const std::string mesh = "full-mesh";
     // Between overlays with stable connections, this includes messages that are never resent. With
-    // views smaller than four, six nodes may split permanently (docs/overlays.md).
+    // views smaller than four, six nodes may split permanently (docs/actors/overlays.md).
     std::vector<changes> all{{"static", "client-server"},
                              {"client-server", "hyparview"},
                              {"hyparview:active=4,passive=4", "hyparview:active=5,passive=4"},

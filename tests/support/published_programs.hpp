@@ -13,7 +13,7 @@
 #include <small_world.hpp>
 
 /// Programs for which other model checkers publish how many executions they have. See
-/// docs/certificates.md.
+/// docs/actors/certificates.md.
 namespace partita::test {
 
 // ---- messages on fixed routes -------------------------------------------------------------------

@@ -18,7 +18,7 @@
 #include "test_template.hpp"
 #include "tests/call_rules.hpp"
 
-/// What a cluster file describes; see docs/cluster-files.md.
+/// What a cluster file describes; see docs/programs/cluster-files.md.
 namespace partita::engine {
 struct followed_suite;
 }
@@ -94,7 +94,7 @@ struct cluster_host {
     /// Of such a client, unless its runner is unknown.
     std::shared_ptr<const engine::followed_suite> suite{};
 
-    // The lifecycle of a server; see docs/phases.md.
+    // The lifecycle of a server; see docs/programs/cluster-files.md.
     bool is_spared = false;  ///< it has no faults
     bool is_task = false;    ///< the set-up waits until it has exited with 0
     /// Without one, any exit violates `exits`.

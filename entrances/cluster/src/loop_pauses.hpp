@@ -9,7 +9,8 @@
 #include <partita/sim/trace.hpp>
 #include <partita/trials/application.hpp>
 
-// What the sites of loops without system calls mean for a trial's verdict; see docs/threads.md.
+// What the sites of loops without system calls mean for a trial's verdict; see
+// docs/programs/command.md.
 namespace partita::detail {
 
 /// For application::amend. Adds the site of the loop that has ended the trial, or takes back the

@@ -9,7 +9,8 @@
 #include <partita/schedules/schedule.hpp>
 #include <partita/text/result.hpp>
 
-/// A directory of test commands, whose names say when they may run; see docs/assertions.md.
+/// A directory of test commands, whose names say when they may run; see
+/// docs/programs/assertions.md.
 namespace partita::detail {
 
 /// In the order of the prefixes in test_template.cpp.

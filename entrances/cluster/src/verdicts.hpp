@@ -12,7 +12,8 @@
 /// How the trial of a cluster gets its verdict.
 namespace partita::detail {
 
-/// The properties of docs/cluster-files.md that the file has, in the order of their checks.
+/// The properties of docs/programs/cluster-files.md that the file has, in the order of their
+/// checks.
 [[nodiscard]] std::vector<property> cluster_properties(const std::shared_ptr<const cluster_file>&,
                                                        const name_map& hosts);
 

@@ -4,7 +4,7 @@
 
 #include "project.hpp"
 
-/// The values of a project that no result may have; see docs/secrets.md.
+/// The values of a project that no result may have; see docs/programs/secrets.md.
 namespace partita::compose {
 
 /// Fills translation::secrets, and remembers each. Call it before any line is written.

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-/// The tests of a suite, whichever runner it has; see docs/suites.md.
+/// The tests of a suite, whichever runner it has; see docs/programs/suites.md.
 namespace partita::engine {
 
 /// Has either a command, or the other two.

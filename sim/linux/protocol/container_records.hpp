@@ -3,7 +3,7 @@
 #include "disk_records.hpp"
 #include "machine_records.hpp"
 
-/// Records for a machine whose files are those of an image; see docs/images.md.
+/// Records for a machine whose files are those of an image; see docs/programs/images.md.
 namespace partita::protocol {
 
 // ---- to the guest kernel, after `configure` ----

@@ -11,7 +11,7 @@ constexpr record_kind machine_record(std::uint16_t code) { return {subject::mach
 /// The working directory of all jobs, wherever the real one is. The four directories above it show
 /// those above the real one.
 inline constexpr std::string_view working_directory = "/simulated/3/2/1/here";
-/// Programs report assertions through the files in this directory; see docs/assertions.md.
+/// Programs report assertions through the files in this directory; see docs/programs/assertions.md.
 inline constexpr std::string_view report_directory = "/run/partita";
 inline constexpr std::string_view message_file = "/run/partita/sdk.jsonl";
 /// Exists only for the test of a suite; see selection_wanted.

@@ -16,7 +16,7 @@
 namespace partita {
 
 /// The durable state of a disk, the changes that have not reached it, and the rules by which they
-/// do. It has no sites and reads no clock. docs/disks.md has the evidence for each rule.
+/// do. It has no sites and reads no clock. docs/programs/disks.md has the evidence for each rule.
 ///
 /// A change waits in one of two places. Each file has a queue of changes to its content. The others
 /// are in the journal. Under ext4 the journal holds all but writes, and commits in order. Under

@@ -1,4 +1,4 @@
-"""check_secrets.py PARTITA [TEST...]: no result has the value of a secret; see docs/secrets.md.
+"""check_secrets.py PARTITA [TEST...]: no result has the value of a secret.
 
 CI has no Compose, so compose/stand_in.py takes its place. tools/try_compose sets PARTITA_COMPOSE,
 and runs these tests with Compose itself.

@@ -1,4 +1,4 @@
-"""Upgrades and replacements of machines that have an image; see docs/operations.md."""
+"""Upgrades and replacements of machines that have an image; see docs/programs/operations.md."""
 import json
 import unittest
 

@@ -1,4 +1,4 @@
-"""End-to-end tests as the workload, and faults at calls; see docs/calls.md."""
+"""End-to-end tests as the workload, and faults at calls; see docs/programs/calls.md."""
 import re
 import unittest
 

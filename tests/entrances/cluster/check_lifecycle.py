@@ -1,4 +1,4 @@
-"""The order of starts, health checks, restarts, and templates in images; see docs/phases.md."""
+"""The order of starts, health checks, restarts, and templates in images."""
 import unittest
 
 from cluster_case import write

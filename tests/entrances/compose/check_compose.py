@@ -1,4 +1,4 @@
-"""From the JSON of Compose to a cluster file; see docs/compose.md.
+"""From the JSON of Compose to a cluster file; see docs/programs/compose.md.
 
 tools/try_compose compares with Compose itself, which CI does not have.
 """

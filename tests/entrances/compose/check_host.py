@@ -1,4 +1,4 @@
-"""Deployments and reboots of containers; see docs/compose.md."""
+"""Deployments and reboots of containers; see docs/programs/compose.md."""
 import unittest
 
 from image_case import IDLE, ImageCase, script

@@ -1,4 +1,4 @@
-"""The states that a crash of programs/file_steps.py can leave, by the rules of docs/disks.md.
+"""The states that a crash of programs/file_steps.py can leave; see docs/programs/disks.md.
 
 It tries every subset of unsynced sectors, sizes and names before each step and at the end, and
 shares no code with Partita.

@@ -1,4 +1,4 @@
-"""check_followed.py PARTITA [TEST...]: the runners of the line `tests`; see docs/calls.md.
+"""check_followed.py PARTITA [TEST...]: the runners of the line `tests`; see docs/programs/calls.md.
 
 Each project has the tests `buy` and `sell`, which fetch the page of that name from `shop`.
 """

@@ -15,7 +15,7 @@ namespace membership_test {
 
 using namespace partita;
 
-// The example of membership_strategy.hpp and docs/overlays.md.
+// The example of membership_strategy.hpp and docs/actors/overlays.md.
 struct hello {
     peer_address address;
 };

@@ -14,7 +14,7 @@
 #include <published_programs.hpp>
 
 /// Published numbers of executions, reproduced with the same programs. See
-/// docs/certificates.md.
+/// docs/actors/certificates.md.
 namespace published_counts_test {
 
 using namespace partita;

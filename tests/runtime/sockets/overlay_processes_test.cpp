@@ -1,6 +1,6 @@
 // A partial view over real sockets, with one process per node. It forms, loses half of its nodes to
 // kill -9 and repairs itself, and a message still reaches all remaining nodes. The default is 24
-// processes; PARTITA_PROCESSES=200 gives the numbers of docs/overlays.md.
+// processes; PARTITA_PROCESSES=200 gives the numbers of docs/actors/overlays.md.
 
 #include <partita/runtime/socket_node.hpp>
 

@@ -1,4 +1,4 @@
-"""Machines from images; see docs/images.md. check_podman.py compares some of this with Linux."""
+"""Machines from images (docs/programs/images.md). check_podman.py compares some with Linux."""
 import json
 import os
 import pathlib

@@ -1,4 +1,4 @@
-"""Unpacking images, and their cache; see docs/images.md."""
+"""Unpacking images, and their cache; see docs/programs/images.md."""
 import gzip
 import json
 import os

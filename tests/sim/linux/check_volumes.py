@@ -1,4 +1,4 @@
-"""Volumes that several machines have; see docs/images.md."""
+"""Volumes that several machines have; see docs/programs/images.md."""
 import os
 import pathlib
 import unittest

@@ -22,8 +22,8 @@
 #include <partita/trials/argument_source.hpp>
 #include <partita/trials/model_client.hpp>
 
-/// Your own generators and models of RapidCheck; see docs/rapidcheck.md. No other header needs
-/// this.
+/// Your own generators and models of RapidCheck; see docs/actors/rapidcheck.md. No other header
+/// needs this.
 namespace partita {
 namespace detail {
 

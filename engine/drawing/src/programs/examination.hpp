@@ -8,7 +8,7 @@
 #include "shapes.hpp"
 
 /// The lines with which a search looks for the damage that a trial's faults have done; see
-/// docs/phases.md.
+/// docs/programs/cluster-files.md.
 namespace partita::detail {
 
 enum class examination_order : std::uint8_t {

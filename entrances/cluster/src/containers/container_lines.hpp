@@ -2,7 +2,7 @@
 
 #include "cluster_lines.hpp"
 
-/// The functions of the keywords for machines from images; see docs/images.md.
+/// The functions of the keywords for machines from images; see docs/programs/images.md.
 namespace partita::detail {
 
 class layout_builder;

@@ -2,7 +2,7 @@
 
 #include "cluster_lines.hpp"
 
-/// The lines of a cluster file that say how it is operated; see docs/operations.md.
+/// The lines of a cluster file that say how it is operated; see docs/programs/operations.md.
 namespace partita::detail {
 
 class layout_builder;

@@ -9,7 +9,7 @@
 #include <partita/images/image.hpp>
 #include <partita/runtime/ids.hpp>
 
-/// What a cluster file lets an operator do; see docs/operations.md.
+/// What a cluster file lets an operator do; see docs/programs/operations.md.
 namespace partita::detail {
 
 // The placeholders in the commands of an operator.

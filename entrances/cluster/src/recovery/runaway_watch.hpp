@@ -10,7 +10,7 @@
 
 #include "cluster_control.hpp"
 
-/// Ends a recovery that works hard and achieves nothing; see docs/phases.md.
+/// Ends a recovery that works hard and achieves nothing; see docs/programs/cluster-files.md.
 namespace partita::detail {
 
 /// A part of a recovery in which no client has made progress.

@@ -10,7 +10,7 @@
 #include "cluster_layout.hpp"
 #include "recovery.hpp"
 
-/// What has worked without faults must work again after them; see docs/phases.md.
+/// What has worked without faults must work again after them; see docs/programs/cluster-files.md.
 namespace partita::detail {
 
 /// A function of a generated workload, or an `admin` command.

@@ -7,9 +7,10 @@
 
 #include <partita/processes/call_log.hpp>
 
-/// Finds the mistakes in the way that services call each other; see docs/calls.md. A *request* is
-/// a call in HTTP or gRPC, as its callee sees it. Nothing on the wire says which request has caused
-/// a call, so a call belongs to the newest request that its caller has not answered yet.
+/// Finds the mistakes in the way that services call each other; see docs/programs/calls.md. A
+/// *request* is a call in HTTP or gRPC, as its callee sees it. Nothing on the wire says which
+/// request has caused a call, so a call belongs to the newest request that its caller has not
+/// answered yet.
 namespace partita::detail {
 
 /// Libraries commonly make up to four attempts at once, for a stale connection or another server.

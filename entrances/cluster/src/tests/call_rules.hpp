@@ -8,7 +8,7 @@
 #include <partita/runtime/ids.hpp>
 #include <partita/trials/test_parameters.hpp>
 
-/// The checks that existing tests get without any code; see docs/calls.md.
+/// The checks that existing tests get without any code; see docs/programs/calls.md.
 namespace partita::detail {
 
 enum class call_check : std::uint8_t { no_timeout, retries, effect_twice, crash, recovery };

@@ -14,7 +14,7 @@
 #include "tests_actor.hpp"
 
 /// The part of a trial that existing tests add. They run once under the faults, and again after the
-/// servers have recovered; see docs/calls.md.
+/// servers have recovered; see docs/programs/calls.md.
 namespace partita::detail {
 
 /// A note: a violation of calls_property. Its identity is attached.

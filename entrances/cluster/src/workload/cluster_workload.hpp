@@ -14,7 +14,7 @@
 #include "cluster_layout.hpp"
 
 /// The generated workload of a cluster file, and the messages and notes of the machines that carry
-/// it out; see docs/generated-workloads.md.
+/// it out; see docs/programs/generated-workloads.md.
 namespace partita::detail {
 
 inline constexpr std::uint32_t workload_clients_max = 99;

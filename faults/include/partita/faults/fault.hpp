@@ -9,7 +9,7 @@
 
 namespace partita {
 
-// Builders for the schedule steps that begin or end a fault, as listed in docs/faults.md.
+// Builders for the schedule steps that begin or end a fault, as listed in docs/common/faults.md.
 // Scenarios and all searches use the same steps. An empty peer means all peers. Example:
 // world.inject(partition({"n1"}, {"n2", "n3"})).
 [[nodiscard]] fault_step omission(std::string_view node);

@@ -7,7 +7,7 @@
 
 namespace partita {
 
-/// What a proxy in front of a program can do to a call; see docs/calls.md.
+/// What a proxy in front of a program can do to a call; see docs/programs/calls.md.
 enum class proxy_fault : std::uint8_t {
     reject,   ///< answers with an error, and keeps the request from the program
     replace,  ///< lets the program handle the request, and answers with an error in its place

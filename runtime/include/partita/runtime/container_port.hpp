@@ -4,7 +4,7 @@
 
 namespace partita {
 
-/// What happens to a container from outside; see docs/compose.md.
+/// What happens to a container from outside; see docs/programs/compose.md.
 enum class host_event : std::uint8_t {
     recreation,  ///< the next start of the program is that of a new container
     reboot,      ///< the host is about to lose power

@@ -24,7 +24,7 @@ PARTITA_MESSAGE(foreign_timer, place)
 /// crash, so nothing needs closing and no callback outlives its node. Each allocation is a separate
 /// malloc block, so valgrind and sanitizers detect the library's errors. Memory is zeroed, so
 /// trials stay deterministic if the library sends or stores uninitialised bytes. See
-/// docs/foreign-code.md.
+/// docs/actors/foreign-code.md.
 class foreign_actor {
    public:
     foreign_actor() = default;

@@ -52,7 +52,7 @@ PARTITA_MESSAGE(distance_probe, sent, time, answered)
 ///         }
 ///     };
 ///
-/// See docs/overlays.md for using it in an application, `partita node` or a test.
+/// See docs/actors/overlays.md for using it in an application, `partita node` or a test.
 class membership_strategy {
    public:
     virtual ~membership_strategy() = default;

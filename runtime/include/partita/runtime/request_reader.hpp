@@ -30,7 +30,7 @@ struct request_traits {
     bool is_cancellation = false;  ///< it is no request, but withdraws that of its stream
 };
 
-/// What one packet of a program carries of one request or reply; see docs/tcp.md.
+/// What one packet of a program carries of one request or reply; see docs/programs/tcp.md.
 struct request_part {
     /// `POST /charges`, `200 for POST /charges`: printable ASCII without quotes and backslashes.
     std::string name;

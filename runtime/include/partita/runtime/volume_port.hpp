@@ -19,7 +19,7 @@ class clock_port;
 using inode_number = std::uint64_t;
 inline constexpr inode_number volume_root = 1;
 
-/// What survives a power loss; see docs/disks.md.
+/// What survives a power loss; see docs/programs/disks.md.
 enum class volume_rules : std::uint8_t { posix, ext4 };
 
 /// A volume stores these for its user, and updates the times.

@@ -12,7 +12,7 @@
 
 /// An *excuse* is a rule by which Partita disregards something that would be a failure, helps the
 /// system, or skips a check. Such a rule acts only after a grant(), so that the result names it.
-/// See docs/excuses.md.
+/// See docs/programs/excuses.md.
 namespace partita {
 
 /// Only code that names an excuse needs their list, which is in excuses.hpp, so a new excuse does

@@ -6,7 +6,7 @@
 
 #include <partita/schedules/excuse_log.hpp>
 
-/// Excuses that are cases of one rule; see docs/excuses.md.
+/// Excuses that are cases of one rule; see docs/programs/excuses.md.
 namespace partita {
 
 /// For no_excuse_parameter. It leaves the failures that the user has asked to skip.

@@ -9,7 +9,7 @@
 #include <partita/text/result.hpp>
 
 /// A deviation that ends in `during 3s..5s` counts only the sites within those times, so it does
-/// not depend on how many came before. See docs/schedules.md.
+/// not depend on how many came before. See docs/common/schedules.md.
 namespace partita {
 
 struct trial_report;

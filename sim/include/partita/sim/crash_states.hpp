@@ -14,8 +14,9 @@
 #include <partita/runtime/disk_operation.hpp>
 #include <partita/runtime/volume_port.hpp>
 
-/// The states in which a kill or a power loss can leave a simulated disk; see docs/crash-test.md.
-/// They are computed by repeating the recorded requests of a trial on copies of that disk.
+/// The states in which a kill or a power loss can leave a simulated disk; see
+/// docs/programs/crash-test.md. They are computed by repeating the recorded requests of a trial on
+/// copies of that disk.
 namespace partita {
 
 class log_cursor;

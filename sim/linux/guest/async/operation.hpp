@@ -7,7 +7,7 @@
 
 // The one mechanism below native AIO and io_uring. An operation is a plain system call that a
 // worker makes in place of the submitter. It therefore blocks, waits for the disk and meets faults
-// as that call does, and has the same sites. docs/asynchronous-io.md describes the timing.
+// as that call does, and has the same sites. docs/programs/asynchronous-io.md describes the timing.
 namespace partita::guest::async {
 
 /// What an operation needs of the folder calls/.

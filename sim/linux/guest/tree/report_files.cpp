@@ -1,6 +1,6 @@
 // The files through which programs report assertions: the library of Antithesis' SDKs, the file for
-// messages, and the program that stops the faults. See docs/assertions.md. The runner of a test
-// also reads its selection here.
+// messages, and the program that stops the faults. See docs/programs/assertions.md. The runner of a
+// test also reads its selection here.
 #include <linux/magic.h>
 #include <sys/mman.h>
 

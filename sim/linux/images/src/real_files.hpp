@@ -15,7 +15,7 @@ struct evp_md_ctx_st;
 /// errors with refuse(), because most arise deep inside a stream or a tree.
 namespace partita::images {
 
-/// The limits of docs/images.md.
+/// The limits of docs/programs/images.md.
 inline constexpr std::uint64_t image_bytes_max = std::uint64_t{32} << 30;
 inline constexpr std::uint64_t image_entries_max = 2'000'000;
 inline constexpr std::size_t layers_max = 256;

@@ -17,7 +17,7 @@
 #include "../../protocol/container_records.hpp"
 
 /// Volumes that several machines have. Each guest kernel keeps a copy, and the simulator only
-/// passes the changes on; see docs/images.md for what a power loss means.
+/// passes the changes on; see docs/programs/images.md for what a power loss means.
 namespace partita::detail {
 
 class volume_member;

@@ -11,7 +11,7 @@
 #include <partita/text/program_failure.hpp>
 
 /// The table of formats in which runtimes and test runners report errors. A *report* is a run of
-/// lines in one format, such as a traceback. docs/why.md lists the rows.
+/// lines in one format, such as a traceback. docs/common/why.md lists the rows.
 namespace partita::detail {
 
 using report_lines = std::span<const std::string>;

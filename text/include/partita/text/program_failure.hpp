@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-/// How a program has failed, and when two such failures are one; see docs/why.md. Machines
+/// How a program has failed, and when two such failures are one; see docs/common/why.md. Machines
 /// produce these values and searches compare them, so they are below both.
 namespace partita {
 

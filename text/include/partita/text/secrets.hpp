@@ -10,7 +10,8 @@
 #include <string_view>
 #include <vector>
 
-/// Keeps the values of secrets out of all that Partita prints and stores; see docs/secrets.md.
+/// Keeps the values of secrets out of all that Partita prints and stores; see
+/// docs/programs/secrets.md.
 ///
 /// A *mark* stands for a value: `{secret:TOKEN}`. `{secret:TOKEN:4:10}` stands for ten of its bytes
 /// from the fifth on, and `{secret:TOKEN~url}` for the value in another form. Trials have the

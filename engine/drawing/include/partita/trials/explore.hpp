@@ -185,11 +185,11 @@ void list_first_start_failure(explore_outcome&, const schedule&, const trial_rep
 /// Always true: every search reads explore_options::memory.
 [[nodiscard]] bool can_continue_searches(const application&);
 
-/// The random search of docs/searches.md. It runs schedules until one fails. Workloads follow the
-/// application's model, and faults follow the plan. The plan's
-/// tolerance limits simultaneously faulty nodes. The outcome is determined by seed, application and
-/// plan, regardless of parallelism. `reference` holds the parameters of every trial. Throws
-/// std::invalid_argument if they are invalid, or if the plan changes overlays and there is none.
+/// The random search of docs/common/searches.md. It runs schedules until one fails. Workloads
+/// follow the application's model, and faults follow the plan. The plan's tolerance limits
+/// simultaneously faulty nodes. The outcome is determined by seed, application and plan, regardless
+/// of parallelism. `reference` holds the parameters of every trial. Throws std::invalid_argument if
+/// they are invalid, or if the plan changes overlays and there is none.
 [[nodiscard]] explore_outcome explore(const application&, const application_reference& reference,
                                       const fault_plan&, const explore_options&, runner&,
                                       const progress_function& = {});

@@ -12,7 +12,7 @@
 #include <partita/trials/application.hpp>
 
 /// The application `crash-test`, and what a search needs to try all its states; see
-/// docs/crash-test.md.
+/// docs/programs/crash-test.md.
 namespace partita {
 
 /// One machine runs the parameter `setup`, then `command`, and then `check`, however the command

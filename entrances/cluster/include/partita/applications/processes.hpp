@@ -7,7 +7,7 @@ namespace partita {
 /// The kind of violation if a command or a server has failed during the set-up.
 inline constexpr std::string_view setup_failed = "set-up failed";
 
-/// The application `processes`: the programs of a cluster file; see docs/cluster-files.md.
+/// The application `processes`: the programs of a cluster file; see docs/programs/cluster-files.md.
 /// It runs no trial itself: application::load returns the application of one file.
 [[nodiscard]] application process_cluster();
 /// The same with further properties for every file. They find what the programs have reported
@@ -17,7 +17,7 @@ inline constexpr std::string_view setup_failed = "set-up failed";
 [[nodiscard]] result<application> load_cluster(const std::string& path);
 
 /// The application `program`: one command that exits with 0 when it passes, such as a test. Its
-/// default faults are stalls; see docs/command.md.
+/// default faults are stalls; see docs/programs/command.md.
 [[nodiscard]] application single_program();
 
 }  // namespace partita

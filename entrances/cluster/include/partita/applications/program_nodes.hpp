@@ -14,8 +14,8 @@ namespace partita {
 /// See program::has_docker_rules. Each new schedule of a Compose file turns it on.
 inline constexpr std::string_view docker_rules_parameter = "docker-rules";
 
-/// Adds the parameters of a machine (see docs/cluster-files.md), the formats of a process_actor's
-/// notes, and the rule that a failure after a program_gap is inconclusive; see also
+/// Adds the parameters of a machine (see docs/programs/cluster-files.md), the formats of a
+/// process_actor's notes, and the rule that a failure after a program_gap is inconclusive; see also
 /// despite_gaps().
 [[nodiscard]] application with_programs(application);
 /// Adds only the parameter `loop-sites`, which trials amend; with_programs() does so too.

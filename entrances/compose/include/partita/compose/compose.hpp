@@ -13,7 +13,7 @@
 #include <partita/text/result.hpp>
 #include <partita/text/secrets.hpp>
 
-/// Maps the result of `docker compose config` to a cluster file; see docs/compose.md.
+/// Maps the result of `docker compose config` to a cluster file; see docs/programs/compose.md.
 namespace partita::compose {
 
 enum class treatment : std::uint8_t {

@@ -43,10 +43,10 @@ struct history_file {
     std::size_t uninvoked = 0;
 };
 
-/// Reads a history in UTF-8 (see decode_text); docs/histories.md describes the forms. A keyword
-/// becomes a string, a set a sorted list, a map a sorted list of `[key, value]`, and a number other
-/// than a 64-bit integer its canonical_decimal string. Errors are `SOURCE:LINE: reason`, and
-/// their `index` is that of the line, from 0.
+/// Reads a history in UTF-8 (see decode_text); docs/common/checking.md describes the forms. A
+/// keyword becomes a string, a set a sorted list, a map a sorted list of `[key, value]`, and a
+/// number other than a 64-bit integer its canonical_decimal string. Errors are `SOURCE:LINE:
+/// reason`, and their `index` is that of the line, from 0.
 [[nodiscard]] result<history_file> read_history(std::string_view text, std::string_view source,
                                                 const history_options& = {});
 /// Like read_history, but returns only the operations.

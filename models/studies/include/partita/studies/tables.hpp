@@ -15,7 +15,7 @@ namespace partita {
 struct study_row {
     std::string what;       ///< `degree 5`
     std::string published;  ///< as printed in the source; may be empty
-    double least = 0;       ///< the accepted range; docs/tables.md explains its origin
+    double least = 0;       ///< the accepted range
     double most = 0;
     double ours = 0;
     int digits = 3;  ///< decimal places to print

@@ -417,7 +417,7 @@ struct application {
     std::shared_ptr<const partita::cluster_offer> cluster_offer;
     /// The nodes that are containers on one host, as the services of a Compose project are.
     std::vector<node_id> containers;
-    bool has_tests = false;  ///< existing tests are its workload; see docs/calls.md
+    bool has_tests = false;  ///< existing tests are its workload; see docs/programs/calls.md
 
     /// By name, the most alternatives of each choice of actors; see application_builder::choice.
     std::map<std::string, std::uint32_t, std::less<>> choices;

@@ -13,7 +13,7 @@
 
 /// In the label of a program's disk operation, `%*` stands for any part of a file's name. Such a
 /// label is another name for a site, and counts the operations of all matching files. See
-/// docs/disks.md.
+/// docs/programs/disks.md.
 namespace partita::detail {
 
 [[nodiscard]] bool has_file_pattern(const site_label&);

@@ -17,7 +17,7 @@
 
 /// The sites of a request are other names for the sites of its packets: `after` names the packet
 /// that completes it, and all others the packet that begins it. Searches use the packets, and
-/// schedules for people use the requests. See docs/tcp.md.
+/// schedules for people use the requests. See docs/programs/tcp.md.
 namespace partita {
 
 /// The requests in the packets of one trial.

@@ -14,7 +14,8 @@
 #include <partita/schedules/trial.hpp>
 #include <partita/trials/application.hpp>
 
-/// How a simulated trial and the machines of a cluster follow each other; see docs/phases.md.
+/// How a simulated trial and the machines of a cluster follow each other; see
+/// docs/programs/cluster-files.md.
 namespace partita::detail {
 
 /// With `restart`, a program may exit or refuse work after a disk error.
@@ -29,7 +30,7 @@ inline constexpr std::string_view setup_sync_parameter = "setup-sync";
 inline constexpr std::string_view delay_max_parameter = "delay-max";
 /// Any value but 0 changes the random bytes that programs get after the set-up.
 inline constexpr std::string_view late_seed_parameter = "late-seed";
-/// How many updates and how many minutes the set-up ends with; see docs/phases.md.
+/// How many updates and how many minutes the set-up ends with; see docs/programs/cluster-files.md.
 inline constexpr std::string_view aged_updates_parameter = "aged-updates";
 inline constexpr std::string_view aged_minutes_parameter = "aged-minutes";
 /// With `early`, the adapters of a generated workload start within the set-up.
@@ -40,7 +41,8 @@ inline constexpr std::string_view single_use_parameter = "single-use";
 /// The name of the one existing test that a trial runs, or `none` for all of them.
 inline constexpr std::string_view only_test_parameter = "only-test";
 
-/// The steps of an examination; see docs/phases.md. A file without a workload has no `reads`.
+/// The steps of an examination; see docs/programs/cluster-files.md. A file without a workload has
+/// no `reads`.
 inline constexpr const char* examine_command = "examine";
 inline constexpr const char* reads_command = "reads";
 inline constexpr const char* verify_command = "verify";
@@ -131,7 +133,7 @@ struct supervised_resources : trial_resources {
 
     std::shared_ptr<host_state> host{};  ///< null unless machines can be replaced
 
-    // The operation of a cluster; see docs/operations.md.
+    // The operation of a cluster; see docs/programs/operations.md.
     std::shared_ptr<operator_state> operations{};  ///< null unless the file has such lines
     std::set<node_id> absent{};                    ///< have not joined yet, or have left
     std::optional<node_id> operated{};             ///< counts as faulty until it is ready again

@@ -3,7 +3,7 @@
 #include <chrono>
 #include <string_view>
 
-/// The parameters with which a single program is one test of a suite; see docs/suites.md.
+/// The parameters with which a single program is one test of a suite; see docs/programs/suites.md.
 namespace partita {
 
 inline constexpr std::string_view runner_parameter = "runner";
@@ -29,7 +29,8 @@ inline constexpr std::string_view loop_sites_parameter = "loop-sites";
 /// the computer's speed does not change the trace.
 inline constexpr std::string_view loop_search_parameter = "loop-search";
 
-/// Of the first three checks in docs/calls.md. The others belong to `exits` and `recovers`.
+/// Of the first three checks in docs/programs/calls.md. The others belong to `exits` and
+/// `recovers`.
 inline constexpr std::string_view calls_property = "calls";
 /// How many tests of the line `tests` are skipped without a fault. A trial without faults sets it.
 inline constexpr std::string_view skipped_tests_parameter = "skipped-tests";

@@ -10,7 +10,7 @@
 #include <partita/text/result.hpp>
 
 /// What programs report about themselves, in Partita's short form or through the SDKs of
-/// Antithesis; see docs/assertions.md. A process_actor notes these.
+/// Antithesis; see docs/programs/assertions.md. A process_actor notes these.
 namespace partita {
 
 enum class assertion_kind : std::uint8_t {

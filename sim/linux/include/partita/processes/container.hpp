@@ -10,7 +10,7 @@
 #include <partita/images/image.hpp>
 #include <partita/runtime/ids.hpp>
 
-/// A machine whose files are those of an image; see docs/images.md.
+/// A machine whose files are those of an image; see docs/programs/images.md.
 namespace partita {
 
 /// What covers a path of the image.

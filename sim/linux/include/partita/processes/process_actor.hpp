@@ -36,10 +36,11 @@ struct network_host {
 /// `10.0.0.3`. Requires: a host has the node.
 [[nodiscard]] std::string address_text(const std::vector<network_host>&, node_id);
 
-/// What survives a power loss; see docs/disks.md.
+/// What survives a power loss; see docs/programs/disks.md.
 enum class disk_model : std::uint8_t { ext4, posix };
 
-/// Which processes of a program a fault selects among, unless it names one; see docs/command.md.
+/// Which processes of a program a fault selects among, unless it names one; see
+/// docs/programs/command.md.
 enum class faulty_children : std::uint8_t { none, workers, all };
 
 /// An unchanged Linux program and its environment.
@@ -89,7 +90,8 @@ struct program {
     bool has_async_io = true;  ///< otherwise native AIO and io_uring fail with ENOSYS
     /// Unless empty, it is the test of a suite, and can read this text from /run/partita/test.
     std::string selection{};
-    bool has_work_time = false;  ///< a long time of work advances its clock; see docs/machines.md
+    /// A long time of work advances its clock; see docs/programs/machines.md.
+    bool has_work_time = false;
     bool is_on_host = false;     ///< see container_port
     bool logs_calls = false;     ///< that it serves, in trial_resources::calls
     bool has_report_symbols = true;  ///< otherwise its sanitizer prints only addresses

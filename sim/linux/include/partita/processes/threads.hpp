@@ -119,7 +119,7 @@ struct loop_site {
         1;  ///< at level 1 it waits for at most 2 s, and at each next 32 times as long
     bool counts = false;  ///< the loop changes registers while it waits
     /// 0 if the loop waits. Otherwise it may be finite, and this selects one of the marks
-    /// `/working`, `/unpaused`, `/timed`, `/long` and `/in-stall`; see docs/threads.md.
+    /// `/working`, `/unpaused`, `/timed`, `/long` and `/in-stall`; see docs/programs/command.md.
     std::uint8_t kind = 0;
     /// Threads with a lower number are not paused. In an interpreter, they run other code there.
     std::uint8_t first_thread = 0;

@@ -13,7 +13,7 @@
 #include <partita/images/index_format.hpp>
 #include <partita/text/result.hpp>
 
-/// Container images, unpacked into a cache; see docs/images.md.
+/// Container images, unpacked into a cache; see docs/programs/images.md.
 namespace partita::images {
 
 /// That of this processor: `linux/amd64`.
