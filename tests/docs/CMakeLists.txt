@@ -39,7 +39,7 @@ if(PARTITA_INSTALL AND CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILE
             CXX=${CMAKE_CXX_COMPILER}
             "CMAKE_CXX_COMPILER_LAUNCHER=${CMAKE_CXX_COMPILER_LAUNCHER}")
     set_tests_properties(docs.tutorial_examples_match_their_output
-                         PROPERTIES LABELS docs PROCESSORS 2 TIMEOUT 900 SKIP_RETURN_CODE 77)
+                         PROPERTIES LABELS docs PROCESSORS 2 TIMEOUT 900)
     find_program(PARTITA_DOXYGEN doxygen)
     if(PARTITA_DOXYGEN AND EXISTS /usr/share/doxygen-awesome-css)
         add_test(NAME docs.make_a_site_without_warnings_or_dead_links

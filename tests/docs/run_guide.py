@@ -1,11 +1,19 @@
 #!/usr/bin/env python3
-"""Runs a page whose examples have their whole output, and checks or rewrites that output.
+"""Runs the examples of a page in an empty folder, and checks or rewrites their whole output.
 
     run_guide.py [--write] PAGE.md FOLDER [NAME=VALUE ...]
 
-The blocks are those of run_tutorial.py, but `...` stands for nothing. Numbers and ids depend on the
-compiler and the day, so the check ignores them and the line breaks that they move. An id that a
-command prints replaces the page's own in later commands.
+NAME=VALUE pairs are put into the environment of the commands. Blocks are taken in order. A block
+whose info string is
+
+    LANGUAGE FILE       is the whole of that file
+    diff FILE           changes it; each part begins with a line `@@`, and must match once
+    console             has lines `$ COMMAND`, run by bash, each with all that it prints below it;
+                        a command with a nonzero exit code must state it: `# exit 1`
+
+The numbers and ids of programs depend on the compiler and the day, so the check ignores them and
+the line breaks that they move. An id that a command prints replaces the page's own in later
+commands. The pages on actors must agree exactly, and so must their pictures.
 
 The pages are written on Debian 12. Other versions of Python, Go or Git need other faults, so on
 another system only the exit codes and the lines with a verdict must agree.
@@ -18,15 +26,25 @@ import re
 import subprocess
 import sys
 
-from run_tutorial import BLOCK, PROGRESS, Disagreement, run_block
-
+BLOCK = re.compile(r"^```(?P<info>[^\n`]*)\n(?P<body>.*?)^```$", re.MULTILINE | re.DOTALL)
+LANGUAGES = {"c", "cpp", "cmake", "go", "json", "python", "sh", "text", "yaml"}
+# How many of these lines a command prints depends on the speed of the machine.
+PROGRESS = re.compile(
+    r"^\d+ (s|min): ([\d,]+ (trials?, .* faults?|of .* failing)|shrinking, .* so far)\n"
+    r"|^a trial violates .*\n(    .*\n)*shrinking it; .*\n", re.MULTILINE)
 COMMAND = re.compile(r"^\$ ((?:.*\\\n)*.*)\n", re.MULTILINE)
-ID = re.compile(r"\bpartita (?:why|replay) ([0-9a-f]{4,64})\b")
+ID = re.compile(r" (?:why|replay) ([0-9a-f]{4,64})\b")
 NUMBER = re.compile(r"\b(?:0x)?[0-9a-f]{4,}\b|\d[\d,.]*(?:\s+(?:ms|s|min)\b)?")
 # A static C library selects its code by the processor, which changes the faults that are drawn.
 PAGE_WITH_STATIC_PROGRAMS = "docs/guide/compose.md"
+PAGES_ON_ACTORS = ("docs/actors/*.md", "docs/tutorial/README.md")
+PLOTS = pathlib.Path(__file__).resolve().parents[2] / "docs/plots"
 EFFECTS = re.compile(r"^effects .*(?:\n {11}.*)*", re.MULTILINE)
 VERDICT = re.compile(r"^(?:verdict|property|kind|flaky|fixed):.*", re.MULTILINE)
+
+
+class Disagreement(Exception):
+    pass
 
 
 def is_reference_system():
@@ -34,18 +52,48 @@ def is_reference_system():
     return (release.get("ID"), release.get("VERSION_ID")) == ("debian", "12")
 
 
-def comparable(output, has_static_programs):
-    if has_static_programs:
+def is_on_actors(path):
+    return any(path.match(it) for it in PAGES_ON_ACTORS)
+
+
+def comparable(output, path):
+    if not is_reference_system():
+        output = "\n".join(VERDICT.findall(output))
+    elif is_on_actors(path):
+        return output
+    if path.match(PAGE_WITH_STATIC_PROGRAMS):
         output = EFFECTS.sub("effects", output)
-    text = output if is_reference_system() else "\n".join(VERDICT.findall(output))
     # A count decides whether its noun has a plural.
-    return re.sub(r"s\b", "", NUMBER.sub("0", text)).split()
+    return re.sub(r"s\b", "", NUMBER.sub("0", output)).split()
+
+
+def apply_diff(path, diff):
+    """Applies a diff without line numbers. Each hunk must match exactly once."""
+    text = path.read_text()
+    for hunk in diff.split("@@\n")[1:]:
+        lines = hunk.splitlines()
+        before = "".join(line[1:] + "\n" for line in lines if line[:1] != "+")
+        after = "".join(line[1:] + "\n" for line in lines if line[:1] != "-")
+        if text.count(before) != 1:
+            raise Disagreement(f"{path.name}: this is there {text.count(before)} times:\n{before}")
+        text = text.replace(before, after)
+    path.write_text(text)
+
+
+def write_file(info, body, folder):
+    words = info.split()
+    if len(words) == 2 and words[0] == "diff":
+        apply_diff(folder / words[1], body)
+    elif len(words) == 2 and words[0] in LANGUAGES:
+        (folder / words[1]).parent.mkdir(parents=True, exist_ok=True)
+        (folder / words[1]).write_text(body)
+    else:
+        raise Disagreement(f"block {info!r}: expected console, diff FILE, or a language and a FILE")
 
 
 class Page:
-    def __init__(self, folder, environment, writes, has_static_programs):
-        self.has_static_programs = has_static_programs
-        self.folder, self.environment, self.writes = folder, environment, writes
+    def __init__(self, path, folder, environment, writes):
+        self.path, self.folder, self.environment, self.writes = path, folder, environment, writes
         self.ids = {}  # from those of the page to those of this run
 
     def with_ids(self, text):
@@ -60,8 +108,7 @@ class Page:
         wanted = int(command.rpartition("# exit ")[2]) if "# exit " in command else 0
         if done.returncode != wanted:
             raise Disagreement(f"$ {command}\nexit {done.returncode}\n{output}")
-        actual, written = (comparable(it, self.has_static_programs) for it in (output, expected))
-        if not self.writes and actual != written:
+        if not self.writes and comparable(output, self.path) != comparable(expected, self.path):
             raise Disagreement(f"$ {command}\nexpected:\n{expected}but it prints:\n{output}"
                                "If that is right, run tools/guide.")
         self.ids.update(zip(ID.findall(expected), ID.findall(output)))
@@ -77,9 +124,9 @@ class Page:
             text += f"$ {command}\n{self.run_command(command, expected)}"
         return text
 
-    def run(self, path):
+    def run(self):
         """Returns the page with the output of this run."""
-        text, result, end = path.read_text(), "", 0
+        text, result, end = self.path.read_text(), "", 0
         for block in BLOCK.finditer(text):
             body = block["body"]
             result += self.with_ids(text[end:block.start("body")])
@@ -87,14 +134,14 @@ class Page:
                 if block["info"] == "console":
                     body = self.run_console(body)
                 else:
-                    run_block(block["info"], body, self.folder, self.environment)
+                    write_file(block["info"], body, self.folder)
             except Disagreement as wrong:
                 line = text.count("\n", 0, block.start()) + 1
-                sys.exit(f"{path}:{line}: {wrong}")
+                sys.exit(f"{self.path}:{line}: {wrong}")
             result += body
             end = block.end("body")
         if end == 0:
-            sys.exit(f"{path}: no blocks")
+            sys.exit(f"{self.path}: no blocks")
         return result + self.with_ids(text[end:])
 
 
@@ -104,9 +151,13 @@ def main():
     path, folder = pathlib.Path(name), pathlib.Path(folder).resolve()
     folder.mkdir(parents=True)
     environment = dict(os.environ, **dict(it.split("=", 1) for it in pairs))
-    text = Page(folder, environment, writes, path.match(PAGE_WITH_STATIC_PROGRAMS)).run(path)
+    text = Page(path, folder, environment, writes).run()
     if writes:
         path.write_text(text)
+    elif is_on_actors(path):
+        for picture in folder.glob("*.svg"):
+            if picture.read_bytes() != (PLOTS / picture.name).read_bytes():
+                sys.exit(f"{path}: {picture.name} has changed. If that is right, run tools/guide.")
     print(f"{path}: {'written' if writes else 'agrees'}")
 
 
