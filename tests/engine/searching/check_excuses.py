@@ -31,18 +31,20 @@ int main() {
 }
 """
 # Its output, but none of its calls, depends on the real processor.
-DICE = """#include <immintrin.h>
-#include <stdio.h>
+# Prints a real random number: Partita does not control `rdrand` in generated code.
+DICE = """#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
 #include <unistd.h>
 int main(int, char** argv) {
     for (int turn = atoi(argv[1]); turn > 0; --turn) {
         for (volatile int step = 0; step < 2000000;) { step = step + 1; }
         usleep(1000);
     }
-    unsigned number = 0;
-    _rdrand32_step(&number);
-    printf("%010u\\n", number);
+    void* code = mmap(0, 4, PROT_READ | PROT_WRITE | PROT_EXEC, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    memcpy(code, "\\x0f\\xc7\\xf0\\xc3", 4);  // rdrand eax; ret
+    printf("%010u\\n", ((unsigned (*)())code)());
 }
 """
 SAVE = ("crash-test", "--setup", "echo old > settings", "--check",
@@ -174,7 +176,7 @@ class Processes(ExcuseCase):
 class Determinism(ExcuseCase):
     def setUp(self):
         super().setUp()
-        compiled(write("dice.cpp", DICE), "dice", "-mrdrnd")
+        compiled(write("dice.cpp", DICE), "dice")
 
     def test_each_command_compares_the_output(self):
         self.assertIn("write", self.text("run", "--twice", "--", "./dice", "0", code=3))
