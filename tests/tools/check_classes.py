@@ -13,8 +13,9 @@ commands = [line for it in Path(sys.argv[1], "tests").rglob("CTestTestfile.cmake
 problems = []
 for script in sorted(TESTS.rglob("check_*.py")):
     text = script.read_text()
-    # The tests of deploy/ depend on the options of the build.
-    if not re.search(r"^(import|from) unittest", text, re.M) or script.parent.name == "deploy":
+    # The tests of deploy/ depend on the options of the build, and tools/try_arm64 runs arm64/.
+    if (not re.search(r"^(import|from) unittest", text, re.M)
+            or script.parent.name in ("deploy", "arm64")):
         continue
     own = [it for it in commands if f'{script.relative_to(TESTS)}"' in it]
     classes = [it for it in ast.parse(text).body if isinstance(it, ast.ClassDef) and it.bases]

@@ -349,7 +349,7 @@ class Storing(ClusterCase):
         exported = self.report("corpus", "export", entry, "--out=out")["files"][0]
         self.partita("corpus", "import", exported, "--corpus=copy.db")
         copy = self.report("corpus", "show", entry, "--corpus=copy.db")
-        for name in ("landmarks", "files", "processor", "search-path"):
+        for name in ("landmarks", "files", "processor", "architecture", "search-path"):
             self.assertTrue(copy["inputs"].pop(name))
         self.assertEqual(copy["inputs"], {"cluster": file.read_text(), "disk": "ext4",
                                           "sync-time": "1ms", "async-io": "on"})
