@@ -92,8 +92,8 @@ struct program {
     std::string selection{};
     /// A long time of work advances its clock; see docs/programs/machines.md.
     bool has_work_time = false;
-    bool is_on_host = false;     ///< see container_port
-    bool logs_calls = false;     ///< that it serves, in trial_resources::calls
+    bool is_on_host = false;         ///< see container_port
+    bool logs_calls = false;         ///< that it serves, in trial_resources::calls
     bool has_report_symbols = true;  ///< otherwise its sanitizer prints only addresses
     /// Whether instructions such as `rdrand` in its files are replaced, and follow the seed.
     bool controls_instructions = true;
