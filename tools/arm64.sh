@@ -45,16 +45,16 @@ in_arm64_machine() (
     kernel=$root/build/arm64-kernel
     # Debian 12's own kernel is too old to trap the processor's counter.
     [ -d "$kernel/boot" ] || unpack_arm64 "$kernel" trixie linux-image-cloud-arm64
-    work=$(mktemp -d "$root/build/machine.XXXXXX")
-    trap 'rm -rf "$work"' EXIT
-    cp -al "$arm64_root" "$work/root"
-    cp -a "$1/." "$work/root"
-    mkdir -p "$work"/root/{proc,sys,dev}
+    machine=$(mktemp -d "$root/build/machine.XXXXXX")
+    trap 'rm -rf "$machine"' EXIT
+    cp -al "$arm64_root" "$machine/root"
+    cp -a "$1/." "$machine/root"
+    mkdir -p "$machine"/root/{proc,sys,dev}
     for name in passwd group; do
-        cp "$arm64_root/usr/share/base-passwd/$name.master" "$work/root/etc/$name"
+        cp "$arm64_root/usr/share/base-passwd/$name.master" "$machine/root/etc/$name"
     done
-    echo '127.0.0.1 localhost' >"$work/root/etc/hosts"
-    install /dev/stdin "$work/root/init" <<END
+    echo '127.0.0.1 localhost' >"$machine/root/etc/hosts"
+    install /dev/stdin "$machine/root/init" <<END
 #!/bin/bash
 export PATH=/usr/bin:/usr/sbin HOME=/root LANG=C.UTF-8
 busybox mount -t proc proc /proc
@@ -70,13 +70,13 @@ echo "status of the machine: \${PIPESTATUS[0]}"
 sleep 1
 busybox poweroff -fn
 END
-    /sbin/mkfs.ext4 -q -d "$work/root" "$work/disk" 8G >/dev/null
+    /sbin/mkfs.ext4 -q -d "$machine/root" "$machine/disk" 8G >/dev/null
     # The emulator computes the standard signatures of pointers very slowly.
     timeout --foreground 2h \
         qemu-system-aarch64 -machine virt -cpu max,pauth-impdef=on,sve256=on -m 4G -nic none \
         -display none -serial stdio -no-reboot -kernel "$kernel"/boot/vmlinuz-* \
         -append 'root=/dev/nvme0n1 rw rootwait init=/init quiet loglevel=0 panic=-1' \
-        -drive "file=$work/disk,format=raw,if=none,id=disk,cache=unsafe" \
-        -device nvme,serial=1,drive=disk </dev/null | sed -u 's/\r$//' | tee "$work/output"
-    grep -qx 'status of the machine: 0' "$work/output"
+        -drive "file=$machine/disk,format=raw,if=none,id=disk,cache=unsafe" \
+        -device nvme,serial=1,drive=disk </dev/null | sed -u 's/\r$//' | tee "$machine/output"
+    grep -qx 'status of the machine: 0' "$machine/output"
 )
