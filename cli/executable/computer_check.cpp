@@ -12,7 +12,7 @@
 #include <engine/searching/exploration.hpp>
 #include <partita/processes/call_support.hpp>
 #include <partita/text/list.hpp>
-#include <partita/text/shell_words.hpp>
+#include <partita/text/quote.hpp>
 
 namespace partita::cli {
 namespace {

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <vector>
+
 #include <protocol/records.hpp>
 
 #include "../base/abi.hpp"

@@ -18,7 +18,9 @@ std::vector<std::string> real_features() {
 
 // A switch between the two settings is cheap here.
 forbidden_cycle_counter::forbidden_cycle_counter() = default;
-forbidden_cycle_counter::~forbidden_cycle_counter() = default;
+forbidden_cycle_counter::~forbidden_cycle_counter() {
+    // There is nothing to restore.
+}
 
 std::chrono::nanoseconds real_time() {
     timespec time{};
