@@ -10,6 +10,7 @@ arm64_root=$root/build/arm64-root
 unpack_arm64() {
     local package name link
     rm -rf --one-file-system "$1"
+    mkdir -p "$(dirname "$1")"
     "$root/deploy/clean_root" --release "$2" --unpack arm64 "$1" "${@:3}"
     mkdir -p "$1/var/lib/dpkg/info"
     for package in "$1"/var/cache/apt/archives/*.deb; do
