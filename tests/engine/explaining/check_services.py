@@ -34,8 +34,10 @@ class NewService(ServiceCase):
         self.assertIn("property: No purchase is charged twice", test.stdout)
         page = re.findall(r"^\[\[ATTACHMENT\|(.*)\]\]", test.stdout, re.MULTILINE)[0]
         self.assertIn("POST /charges", pathlib.Path(page).read_text())
+        # Whether a few drawn faults lose a reply depends on the computer's Python.
         self.assertIn("A repeated charge is ignored: in", self.text(
-            "explore", "test.cluster", "--set=KEYS=on", "--seed=1", "--trials=30"))
+            "explore", "test.cluster", "--set=KEYS=on", "--seed=1", "--trials=15",
+            f"--with={LOST_REPLY}"))
 
 
 class Requests(ServiceCase):
