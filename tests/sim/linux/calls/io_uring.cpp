@@ -109,18 +109,21 @@ TEST(io_uring, a_chain_continues_after_most_failed_calls_on_files_and_names) {
         queue.add(IORING_OP_NOP);
         return ring_results(queue, 2);
     };
-    if (next_after(IORING_OP_FSYNC, {reader}) == "EINVAL ECANCELED")
-        GTEST_SKIP() << "this Linux ends such chains, as 6.12.124 does";
-    EQ(next_after(IORING_OP_FSYNC, {reader}), "EINVAL 0");
-    EQ(next_after(IORING_OP_SYNC_FILE_RANGE, {reader}), "ESPIPE 0");
-    EQ(next_after(IORING_OP_FALLOCATE, {writer}), "EINVAL 0");
+    // Some kernels end all such chains. The simulated one, which has this variable, does not.
+    const bool ends_chains = getenv("PARTITA_REPORT") == nullptr &&
+                             next_after(IORING_OP_FSYNC, {reader}) == "EINVAL ECANCELED";
+    const std::string next = ends_chains ? "ECANCELED" : "0";
+    EQ(next_after(IORING_OP_FSYNC, {reader}), "EINVAL " + next);
+    EQ(next_after(IORING_OP_SYNC_FILE_RANGE, {reader}), "ESPIPE " + next);
+    EQ(next_after(IORING_OP_FALLOCATE, {writer}), "EINVAL " + next);
     EQ(next_after(IORING_OP_SHUTDOWN, {writer}), "ENOTSOCK ECANCELED");
-    EQ(next_after(IORING_OP_UNLINKAT, {AT_FDCWD, "a"}), "ENOENT 0");
-    EQ(next_after(IORING_OP_MKDIRAT, {AT_FDCWD, "a/b"}), "ENOENT 0");
-    EQ(next_after(IORING_OP_SYMLINKAT, {AT_FDCWD, "a", 0, address_of("a/b")}), "ENOENT 0");
-    EQ(next_after(IORING_OP_RENAMEAT, {AT_FDCWD, "a", directory, address_of("b")}), "ENOENT 0");
-    EQ(next_after(IORING_OP_LINKAT, {AT_FDCWD, "a", directory, address_of("b")}), "ENOENT 0");
-    EQ(next_after(IORING_OP_STATX, {AT_FDCWD, "a", 0, address_of(&status)}), "ENOENT 0");
+    EQ(next_after(IORING_OP_UNLINKAT, {AT_FDCWD, "a"}), "ENOENT " + next);
+    EQ(next_after(IORING_OP_MKDIRAT, {AT_FDCWD, "a/b"}), "ENOENT " + next);
+    EQ(next_after(IORING_OP_SYMLINKAT, {AT_FDCWD, "a", 0, address_of("a/b")}), "ENOENT " + next);
+    EQ(next_after(IORING_OP_RENAMEAT, {AT_FDCWD, "a", directory, address_of("b")}),
+       "ENOENT " + next);
+    EQ(next_after(IORING_OP_LINKAT, {AT_FDCWD, "a", directory, address_of("b")}), "ENOENT " + next);
+    EQ(next_after(IORING_OP_STATX, {AT_FDCWD, "a", 0, address_of(&status)}), "ENOENT " + next);
     EQ(next_after(IORING_OP_OPENAT, {AT_FDCWD, "a"}), "ENOENT ECANCELED");
     EQ(next_after(IORING_OP_FSYNC, {-1}), "EBADF ECANCELED");
 }
