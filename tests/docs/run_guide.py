@@ -13,9 +13,10 @@ whose info string is
 
 The numbers and ids of programs depend on the compiler and the day, so the check ignores them and
 the line breaks that they move. An id that a command prints replaces the page's own in later
-commands. The pages on actors must agree exactly, and so must their pictures.
+commands.
+The pages on actors and histories must agree exactly on any system, with their pictures.
 
-The pages are written on Debian 12. Other versions of Python, Go or Git need other faults, so on
+The others are written on Debian 12. Other versions of Python, Go or Git need other faults, so on
 another system only the exit codes and the lines with a verdict must agree.
 """
 
@@ -37,7 +38,9 @@ ID = re.compile(r" (?:why|replay) ([0-9a-f]{4,64})\b")
 NUMBER = re.compile(r"\b(?:0x)?[0-9a-f]{4,}\b|\d[\d,.]*(?:\s+(?:ms|s|min)\b)?")
 # A static C library selects its code by the processor, which changes the faults that are drawn.
 PAGE_WITH_STATIC_PROGRAMS = "docs/guide/compose.md"
-PAGES_ON_ACTORS = ("docs/actors/*.md", "docs/tutorial/README.md")
+# These run no program under test.
+EXACT_PAGES = ("docs/actors/*.md", "docs/tutorial/README.md", "docs/common/campaigns.md",
+               "docs/common/checking.md", "docs/common/schedules.md")
 PLOTS = pathlib.Path(__file__).resolve().parents[2] / "docs/plots"
 EFFECTS = re.compile(r"^effects .*(?:\n {11}.*)*", re.MULTILINE)
 VERDICT = re.compile(r"^(?:verdict|property|kind|flaky|fixed):.*", re.MULTILINE)
@@ -52,15 +55,15 @@ def is_reference_system():
     return (release.get("ID"), release.get("VERSION_ID")) == ("debian", "12")
 
 
-def is_on_actors(path):
-    return any(path.match(it) for it in PAGES_ON_ACTORS)
+def is_exact(path):
+    return any(path.match(it) for it in EXACT_PAGES)
 
 
 def comparable(output, path):
+    if is_exact(path):
+        return output
     if not is_reference_system():
         output = "\n".join(VERDICT.findall(output))
-    elif is_on_actors(path):
-        return output
     if path.match(PAGE_WITH_STATIC_PROGRAMS):
         output = EFFECTS.sub("effects", output)
     # A count decides whether its noun has a plural.
@@ -154,7 +157,7 @@ def main():
     text = Page(path, folder, environment, writes).run()
     if writes:
         path.write_text(text)
-    elif is_on_actors(path):
+    elif is_exact(path):
         for picture in folder.glob("*.svg"):
             if picture.read_bytes() != (PLOTS / picture.name).read_bytes():
                 sys.exit(f"{path}: {picture.name} has changed. If that is right, run tools/guide.")

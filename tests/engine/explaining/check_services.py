@@ -36,7 +36,7 @@ class NewService(ServiceCase):
         self.assertIn("POST /charges", pathlib.Path(page).read_text())
         # Whether a few drawn faults lose a reply depends on the computer's Python.
         self.assertIn("A repeated charge is ignored: in", self.text(
-            "explore", "test.cluster", "--set=KEYS=on", "--seed=1", "--trials=15",
+            "explore", "test.cluster", "--set=KEYS=on", "--seed=1", "--trials=30",
             f"--with={LOST_REPLY}"))
 
 
