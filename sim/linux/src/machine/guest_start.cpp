@@ -7,6 +7,7 @@
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -20,6 +21,7 @@
 
 #include "../../protocol/machine_records.hpp"
 #include "../output/job_output.hpp"
+#include "descriptor_passing.hpp"
 #include "guest_process.hpp"
 
 namespace partita::detail {
@@ -41,44 +43,89 @@ int create_executable_file() {
     return file >= 0 || errno != EINVAL ? file : memfd_create("partita-node", MFD_CLOEXEC);
 }
 
-/// Returns only after a failure, with the step whose error is in errno.
-start_step execute_guest_image() {
-    const int file = create_executable_file();
-    if (file < 0) return start_step::create_file;
-    for (std::string_view rest = guest_image(); !rest.empty();) {
+/// Sets errno if it fails.
+bool write_image(int file) {
+    std::string_view rest = guest_image();
+    // Linux would end this process with SIGXFSZ.
+    rlimit size{};
+    errno = EFBIG;
+    if (getrlimit(RLIMIT_FSIZE, &size) == 0 && size.rlim_cur < rest.size()) return false;
+    while (!rest.empty()) {
         const ssize_t count = write(file, rest.data(), rest.size());
-        if (count <= 0) return start_step::write_file;
+        if (count <= 0) return false;
         rest.remove_prefix(static_cast<std::size_t>(count));
     }
-    std::array name{const_cast<char*>("partita-node"), static_cast<char*>(nullptr)};
-    fexecve(file, name.data(), &name.back());
-    return start_step::execute;
+    return true;
 }
 
-[[noreturn]] void become_guest(int socket, int parent, start_failure& failure) {
+/// The guest kernel as a file in memory. Writing it takes a tenth of a short trial, so it is kept.
+class image_file {
+   public:
+    image_file() = default;
+    image_file(const image_file&) = delete;
+    image_file& operator=(const image_file&) = delete;
+    ~image_file() {
+        if (is_open()) close(descriptor_);
+    }
+
+    /// Writes the file unless it is open. Returns the step that has failed and set errno, if any.
+    start_step open() {
+        if (is_open()) return start_step::none;
+        const owned_descriptor file(create_executable_file());
+        if (!file) return start_step::create_file;
+        if (!write_image(*file)) return start_step::write_file;
+        // become_guest() replaces the lower numbers.
+        descriptor_ = fcntl(*file, F_DUPFD_CLOEXEC, protocol::control_descriptor + 1);
+        const bool has_copy = descriptor_ >= 0 && fstat(descriptor_, &status_) == 0;
+        return has_copy ? start_step::none : start_step::create_file;
+    }
+
+    [[nodiscard]] int descriptor() const { return descriptor_; }
+
+   private:
+    /// A fork may have closed all descriptors, and given this number to another file.
+    [[nodiscard]] bool is_open() const {
+        struct stat status {};
+        return descriptor_ >= 0 && fstat(descriptor_, &status) == 0 &&
+               status.st_dev == status_.st_dev && status.st_ino == status_.st_ino;
+    }
+
+    int descriptor_ = -1;
+    struct stat status_ {};
+};
+
+struct guest_files {
+    int image;
+    int socket;
+};
+
+[[noreturn]] void become_guest(guest_files start, int parent, start_failure& failure) {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != parent) _exit(1);
     setpgid(0, 0);
-    dup2(socket, protocol::control_descriptor);
+    dup2(start.socket, protocol::control_descriptor);
     fcntl(protocol::control_descriptor, F_SETFD, 0);
+    dup3(start.image, 0, O_CLOEXEC);
     closefrom(protocol::control_descriptor + 1);
-    for (int number = 0; number < protocol::control_descriptor; ++number) close(number);
+    for (int number = 1; number < protocol::control_descriptor; ++number) close(number);
     // Each of the node's files takes a descriptor.
     rlimit files{};
     getrlimit(RLIMIT_NOFILE, &files);
     files.rlim_cur = files.rlim_max;
     setrlimit(RLIMIT_NOFILE, &files);
-    failure.step = execute_guest_image();
+    std::array name{const_cast<char*>("partita-node"), static_cast<char*>(nullptr)};
+    fexecve(0, name.data(), &name.back());
+    failure.step = start_step::execute;
     failure.error = errno;
     _exit(1);
 }
 
 /// The cost of fork() grows with the memory of the caller, which holds earlier trials. The child
 /// only makes system calls. Returns its id, or -1.
-[[gnu::noinline]] int fork_guest(int socket, int parent, start_failure& failure) {
+[[gnu::noinline]] int fork_guest(guest_files start, int parent, start_failure& failure) {
     // NOLINTBEGIN(clang-analyzer-security.insecureAPI.vfork,clang-analyzer-unix.Vfork)
     const int child = ::vfork();
-    if (child == 0) become_guest(socket, parent, failure);
+    if (child == 0) become_guest(start, parent, failure);
     // NOLINTEND(clang-analyzer-security.insecureAPI.vfork,clang-analyzer-unix.Vfork)
     return child;
 }
@@ -98,6 +145,8 @@ std::string start_failure_text(start_step step, int error) {
     if (step == start_step::write_file)
         return "this system refuses a file in memory" + cause +
                "raise `ulimit -f` or the container's limit on memory";
+    if (error == EMFILE)
+        return "this system refuses a file in memory" + cause + "raise `ulimit -n`";
     // That is how Linux reports this setting.
     if (step == start_step::create_file && error == EACCES)
         return "this system forbids executable files in memory (vm.memfd_noexec=2), which "
@@ -112,7 +161,6 @@ std::string start_failure_text(start_step step, int error) {
 
 /// Linux cannot return an error from an execve() that has replaced the memory, so it sends SIGSEGV.
 std::string early_death_text(int signal) {
-    if (signal == SIGXFSZ) return start_failure_text(start_step::write_file, EFBIG);
     if (signal == SIGSEGV)
         return "this system cannot load the guest kernel at its address, 0x7ff000000000; use "
                "Linux itself or a whole virtual machine, not an emulator of single programs";
@@ -160,8 +208,12 @@ result<void> try_guest_start() {
 }  // namespace
 
 result<int> spawn_guest(int socket) {
+    static thread_local image_file image;
+    if (const start_step step = image.open(); step != start_step::none)
+        return fail(error_code::unsupported, start_failure_text(step, errno));
     start_failure failure;
-    const int child = fork_guest(socket, getpid(), failure);
+    const int child =
+        fork_guest({.image = image.descriptor(), .socket = socket}, getpid(), failure);
     if (child < 0)
         return fail(error_code::unsupported, start_failure_text(start_step::fork, errno));
     if (failure.step == start_step::none) return child;
