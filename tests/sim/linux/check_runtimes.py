@@ -254,6 +254,7 @@ class Computers(ComputerCase):
 
     def test_a_guest_kernel_that_is_killed_at_its_start_is_named(self):
         self.expect_refusal(sandbox(EXECVEAT, KILL), "with SIGSYS at its start")
+        self.expect_refusal(sandbox(MEMFD_CREATE, KILL), "with SIGSYS at its start")
 
     def test_a_limit_on_the_size_of_files_is_named(self):
         self.expect_refusal([], "raise `ulimit -f`", limits=[(resource.RLIMIT_FSIZE, 1 << 16)])

@@ -47,9 +47,10 @@ int create_executable_file() {
 bool write_image(int file) {
     std::string_view rest = guest_image();
     // Linux would end this process with SIGXFSZ.
-    rlimit size{};
-    errno = EFBIG;
-    if (getrlimit(RLIMIT_FSIZE, &size) == 0 && size.rlim_cur < rest.size()) return false;
+    if (rlimit size{}; getrlimit(RLIMIT_FSIZE, &size) == 0 && size.rlim_cur < rest.size()) {
+        errno = EFBIG;
+        return false;
+    }
     while (!rest.empty()) {
         const ssize_t count = write(file, rest.data(), rest.size());
         if (count <= 0) return false;
@@ -76,8 +77,9 @@ class image_file {
         if (!write_image(*file)) return start_step::write_file;
         // become_guest() replaces the lower numbers.
         descriptor_ = fcntl(*file, F_DUPFD_CLOEXEC, protocol::control_descriptor + 1);
-        const bool has_copy = descriptor_ >= 0 && fstat(descriptor_, &status_) == 0;
-        return has_copy ? start_step::none : start_step::create_file;
+        if (descriptor_ >= 0 && fstat(descriptor_, &status_) == 0) return start_step::none;
+        errno = EMFILE;  // Linux reports a limit below that number as EINVAL.
+        return start_step::create_file;
     }
 
     [[nodiscard]] int descriptor() const { return descriptor_; }
@@ -94,27 +96,29 @@ class image_file {
     struct stat status_ {};
 };
 
-struct guest_files {
+struct guest_descriptors {
     int image;
     int socket;
 };
 
-[[noreturn]] void become_guest(guest_files start, int parent, start_failure& failure) {
+[[noreturn]] void become_guest(guest_descriptors inherited, int parent, start_failure& failure) {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != parent) _exit(1);
     setpgid(0, 0);
-    dup2(start.socket, protocol::control_descriptor);
+    dup2(inherited.socket, protocol::control_descriptor);
     fcntl(protocol::control_descriptor, F_SETFD, 0);
-    dup3(start.image, 0, O_CLOEXEC);
+    // Only now, because the socket may have had this number.
+    constexpr int image = 0;
+    dup3(inherited.image, image, O_CLOEXEC);
     closefrom(protocol::control_descriptor + 1);
-    for (int number = 1; number < protocol::control_descriptor; ++number) close(number);
+    for (int number = image + 1; number < protocol::control_descriptor; ++number) close(number);
     // Each of the node's files takes a descriptor.
     rlimit files{};
     getrlimit(RLIMIT_NOFILE, &files);
     files.rlim_cur = files.rlim_max;
     setrlimit(RLIMIT_NOFILE, &files);
     std::array name{const_cast<char*>("partita-node"), static_cast<char*>(nullptr)};
-    fexecve(0, name.data(), &name.back());
+    fexecve(image, name.data(), &name.back());
     failure.step = start_step::execute;
     failure.error = errno;
     _exit(1);
@@ -122,10 +126,10 @@ struct guest_files {
 
 /// The cost of fork() grows with the memory of the caller, which holds earlier trials. The child
 /// only makes system calls. Returns its id, or -1.
-[[gnu::noinline]] int fork_guest(guest_files start, int parent, start_failure& failure) {
+[[gnu::noinline]] int fork_guest(guest_descriptors inherited, int parent, start_failure& failure) {
     // NOLINTBEGIN(clang-analyzer-security.insecureAPI.vfork,clang-analyzer-unix.Vfork)
     const int child = ::vfork();
-    if (child == 0) become_guest(start, parent, failure);
+    if (child == 0) become_guest(inherited, parent, failure);
     // NOLINTEND(clang-analyzer-security.insecureAPI.vfork,clang-analyzer-unix.Vfork)
     return child;
 }
@@ -178,6 +182,16 @@ bool has_kernel_address() {
     munmap(page, 1);
     // A system that does not know the flag takes the address for a hint, and our stack is highest.
     return page == address || __builtin_frame_address(0) > address;
+}
+
+/// Returns the signal with which a sandbox ends a process for memfd_create(), or 0.
+[[gnu::noinline]] int signal_for_file_in_memory() {
+    // NOLINTBEGIN(clang-analyzer-security.insecureAPI.vfork,clang-analyzer-unix.Vfork)
+    const int child = ::vfork();
+    if (child == 0) _exit(create_executable_file() < 0 ? 1 : 0);
+    // NOLINTEND(clang-analyzer-security.insecureAPI.vfork,clang-analyzer-unix.Vfork)
+    const int status = child > 0 ? reap_guest(child) : 0;
+    return WIFSIGNALED(status) ? WTERMSIG(status) : 0;
 }
 
 /// A guest kernel reserves its heap and then reads its configuration. It exits at the end of its
@@ -240,6 +254,8 @@ result<void> check_computer() {
                     "this system forbids seccomp filters, which unchanged programs need; allow "
                     "prctl(PR_SET_SECCOMP) in the sandbox, or use a whole virtual machine in place "
                     "of Rosetta or qemu-user");
+    if (const int signal = signal_for_file_in_memory(); signal != 0)
+        return fail(error_code::unsupported, early_death_text(signal));
     result<void> status = try_guest_start();
     has_started_guest = status.has_value();
     return status;
