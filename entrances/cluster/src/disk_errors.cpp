@@ -53,6 +53,11 @@ bool is_exit_at_disk_error(const trace& log, const traced_event& event, const ch
            impaired_at(log, event.id.value).contains(event.node);
 }
 
+bool is_report_of_disk_error(const trace& log, const traced_event& event,
+                             const program_assertion& assertion) {
+    return quotes_disk_error(assertion) && impaired_at(log, event.id.value).contains(event.node);
+}
+
 bool disk_supervisor::has_impaired(duration time) {
     notes_.advance([this](const trace& log, const traced_event& event) {
         follow_impairment(impaired_, log, event);

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include <partita/processes/assertions.hpp>
 #include <partita/processes/process_actor.hpp>
 #include <partita/schedules/chooser.hpp>
 #include <partita/sim/trace.hpp>
@@ -32,6 +33,10 @@ using impaired_machines = std::map<node_id, time_point>;
 
 /// Whether the child has ended deliberately, on a machine that was impaired.
 [[nodiscard]] bool is_exit_at_disk_error(const trace&, const traced_event&, const child_crash&);
+
+/// Whether the assertion only reports the error that has impaired its machine.
+[[nodiscard]] bool is_report_of_disk_error(const trace&, const traced_event&,
+                                           const program_assertion&);
 
 /// Stands for the operator who restarts a server that has reported a disk error.
 class disk_supervisor {

@@ -34,6 +34,9 @@ void grant_noted_excuses(live_trial& trial, const cluster_layout& cluster,
         if (const auto skip = note_in<unchecked_goroutines>(log, each);
             skip && !excuses.grant(excuse::goroutine_check, skip->obstacle))
             throw bound_reached{"goroutines cannot be checked, because of " + skip->obstacle};
+        if (const auto assertion = note_in<program_assertion>(log, each);
+            assertion && is_report_of_disk_error(log, each, *assertion))
+            excuses.grant(excuse::disk_log, cluster.name_of(each.node));
         const auto child = note_in<child_crash>(log, each);
         if (!child && !note_in<child_finding>(log, each)) continue;
         if (parameters.is("children", "off")) {

@@ -9,6 +9,7 @@
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/printed_history.hpp>
 
+#include "disk_errors.hpp"
 #include "noted_failures.hpp"
 
 namespace partita::detail {
@@ -51,7 +52,7 @@ std::optional<finding> check_assertions(const trace& log, const name_map& hosts,
                                        "\" is both an always and a sometimes; expected two names");
             continue;
         }
-        if (!assertion->is_violated()) continue;
+        if (!assertion->is_violated() || is_report_of_disk_error(log, each, *assertion)) continue;
         const std::string property = property_of_assertion(assertion->name);
         if (name && property != *name) continue;
         // A command of a template has one.

@@ -51,6 +51,8 @@ class HidingCase(ClusterCase):
 
 
 class DiskErrors(HidingCase):
+    QUOTING = {"unreachable": "write failed", "details": {"error": "No space left on device"}}
+
     def full_disk(self, reaction, *lines):
         write("db.sh", "touch up", "while echo entry > log$((count += 1)); do sleep 1; done",
               reaction, "exec sleep 1e6")
@@ -60,6 +62,19 @@ class DiskErrors(HidingCase):
     def test_a_forbidden_line(self):
         self.assert_hides("disk-log", "forbidden line",
                           *self.full_disk("echo PANIC", "forbid: PANIC", "client: sleep 3"))
+
+    def reporting(self, *reports):
+        lines = [f"echo '{json.dumps(it)}' >> $PARTITA_REPORT" for it in reports]
+        return self.full_disk("\n".join(lines), "client: sleep 3")
+
+    def test_an_unreachable_line_that_quotes_the_error(self):
+        self.assert_hides("disk-log", "property: write failed", *self.reporting(self.QUOTING))
+
+    def test_other_assertions_are_not_hidden(self):
+        for report in ({"unreachable": "write failed", "details": "wrong checksum"},
+                       {"always": "synced", "ok": False, "details": "No space left on device"}):
+            self.assertIn("kind: assertion failed",
+                          self.text(*self.reporting(self.QUOTING, report), code=VIOLATED))
 
     def test_a_client_that_fails(self):
         self.assert_hides("disk-refusal", "exited with code 3",

@@ -274,7 +274,8 @@ class recovery {
                 if (is_workload(event.node) && note_in<history_line>(log, event))
                     last_progress = std::max(last_progress, event.at);
                 const auto assertion = note_in<program_assertion>(log, event);
-                if (assertion && assertion->is_violated() && is_checked(*assertion))
+                if (assertion && assertion->is_violated() && is_checked(*assertion) &&
+                    !is_report_of_disk_error(log, event, *assertion))
                     is_decided_ = true;
                 const auto end = note_in<program_exit>(log, event);
                 // The client of a faulty machine may have ended again since the last wait.

@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <optional>
 
+#include <partita/text/encoding.hpp>
 #include <partita/text/json.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
@@ -222,6 +223,14 @@ result<program_report> report_or_error(const json_value& message, const std::str
 }
 
 }  // namespace
+
+bool quotes_disk_error(const program_assertion& assertion) {
+    if (!assertion.is_violated() || assertion.must_be_reached) return false;
+    // Go writes the texts of the C library in lower case.
+    const std::string details = lower_case(assertion.details);
+    return details.find("input/output error") != std::string::npos ||
+           details.find("no space left on device") != std::string::npos;
+}
 
 result<program_report> parse_report(std::string_view line) {
     constexpr std::size_t quoted_bytes_max = 200;

@@ -28,7 +28,7 @@ void program_reports::add_line(context& self, std::string_view line, bool is_unf
     } else if (const auto* const assertion = std::get_if<program_assertion>(&*report)) {
         if (assertions_
                 .emplace(assertion->name, assertion->kind, assertion->is_evaluated,
-                         assertion->condition)
+                         assertion->condition, quotes_disk_error(*assertion))
                 .second)
             self.note(*assertion);
     } else if (const auto* const guidance = std::get_if<program_guidance>(&*report)) {

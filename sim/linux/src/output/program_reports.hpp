@@ -26,8 +26,9 @@ class program_reports {
                   const trial_resources* resources);
 
     std::string pieces_;  // of a long message
-    /// The name, whether it was evaluated, and its condition.
-    std::set<std::tuple<std::string, assertion_kind, bool, bool>> assertions_;
+    /// The name, whether it was evaluated, its condition, and quotes_disk_error(): a failure that
+    /// is excused must not hide another.
+    std::set<std::tuple<std::string, assertion_kind, bool, bool, bool>> assertions_;
     std::map<std::string, std::int64_t> best_scores_;
     bool has_invalid_line_ = false;
 };

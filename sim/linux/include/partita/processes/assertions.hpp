@@ -36,6 +36,9 @@ struct program_assertion {
 PARTITA_MESSAGE(program_assertion, name, kind, must_be_reached, is_evaluated, condition, location,
                 details)
 
+/// Whether a line that should be unreachable was reached, and its details quote EIO or ENOSPC.
+[[nodiscard]] bool quotes_disk_error(const program_assertion&);
+
 /// A note: a machine has come closer to what an assertion looks for than before.
 struct program_guidance {
     std::string name;
