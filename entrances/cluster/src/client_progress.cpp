@@ -79,9 +79,9 @@ class client_progress {
                 ++lines_;
                 if (cluster_.workload && cluster_.workload->host.node == event.node) ++call_lines_;
             } else if (note_in<watch_call>(log, event)) {
-                ++calls_;
+                ++own_calls_;
             } else if (note_in<setup_end>(log, event)) {
-                call_lines_ = 0;  // the first read is no step
+                call_lines_ = own_calls_ = 0;  // the first read and the ageing have ended
             } else if (const auto end = note_in<program_exit>(log, event)) {
                 std::erase(running_, event.node);
                 has_failed_ = has_failed_ || (end->is_failure && control_.has_property("exits"));
@@ -95,7 +95,7 @@ class client_progress {
 
     /// Each call has an invocation and a response.
     [[nodiscard]] bool have_ended() const {
-        return running_.empty() && open_commands_ == 0 && call_lines_ >= 2 * calls_;
+        return running_.empty() && open_commands_ == 0 && call_lines_ >= 2 * (calls_ + own_calls_);
     }
 
     [[nodiscard]] std::uint64_t answers() const {
@@ -123,7 +123,8 @@ class client_progress {
     note_cursor notes_{trial_};
     std::uint64_t lines_ = 0;
     std::uint64_t lines_needed_ = 0;
-    std::uint64_t calls_ = 0;  // of a generated workload
+    std::uint64_t calls_ = 0;      // of a generated workload, by steps
+    std::uint64_t own_calls_ = 0;  // the others
     std::uint64_t call_lines_ = 0;
     std::uint64_t open_commands_ = 0;
     bool has_failed_ = false;  // which decides the trial

@@ -1,6 +1,7 @@
 """The parts of the random search, and the lines of a file that widen it."""
 import json
 import pathlib
+import re
 import unittest
 
 from cluster_case import ClusterCase, write
@@ -177,6 +178,13 @@ class Ages(PartCase):
         young, old = (self.report("explore", self.store(), "--trials=1", f"--set=aged-updates={it}")
                       ["tested"]["operations"] for it in (0, 50))
         self.assertEqual(old, young)
+
+    def test_a_wait_for_the_clients_does_not_wait_for_those_updates(self):
+        ticking = self.store("env PERIOD=1000")  # A wait also ends when no timer is left.
+        text = self.text("run", ticking, "--set=aged-updates=3", "--with=op add 1",
+                         "--with=operations all")
+        milliseconds = re.search(r"events in ([\d.]+) ms", text)[1]
+        self.assertLess(float(milliseconds), 60_000)
 
     def test_an_exit_during_the_ageing_is_a_violation(self):
         report = self.report("run", self.store("env LIMIT=10"), "--set=aged-updates=50", code=1)
