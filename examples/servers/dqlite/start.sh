@@ -1,0 +1,2 @@
+#!/bin/sh
+exec dqlite-demo --api :8001 --db "$(hostname -i):9001" --dir data "$@"
