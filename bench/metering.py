@@ -49,7 +49,8 @@ def reap_orphans(command: int) -> None:
             os.waitpid(each.pid, os.WNOHANG)
 
 
-def run_metered(command: list[str], folder: Path, is_over: Callable[[float], bool]) -> Metered:
+def run_metered(command: list[str], folder: Path, is_over: Callable[[float], bool],
+                real_seconds_max: float = REAL_SECONDS_MAX) -> Metered:
     """Sends SIGINT once `is_over(processor seconds)`. This process must have no other children."""
     # The time of an orphan would otherwise be added to that of process 1.
     ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
@@ -68,7 +69,7 @@ def run_metered(command: list[str], folder: Path, is_over: Callable[[float], boo
                 if child.returncode is None and not was_stopped and is_over(seconds):
                     child.send_signal(signal.SIGINT)
                     was_stopped = True
-                if samples[-1][0] > REAL_SECONDS_MAX:
+                if samples[-1][0] > real_seconds_max:
                     child.kill()
         output.seek(0)
         errors.seek(0)
