@@ -43,7 +43,8 @@ EXACT_PAGES = ("docs/actors/*.md", "docs/tutorial/README.md", "docs/common/campa
                "docs/common/checking.md", "docs/common/schedules.md")
 PLOTS = pathlib.Path(__file__).resolve().parents[2] / "docs/plots"
 EFFECTS = re.compile(r"^effects .*(?:\n {11}.*)*", re.MULTILINE)
-MESSAGES = re.compile(r"(?:^ {11}message: .*\n)+", re.MULTILINE)  # of excused failures
+# On that page, a fault that outlasts the tests is drawn only on some processors.
+RARE_MESSAGE = "           message: e2e did not end\n"
 VERDICT = re.compile(r"^(?:verdict|property|kind|flaky|fixed):.*", re.MULTILINE)
 
 
@@ -66,7 +67,7 @@ def comparable(output, path):
     if not is_reference_system():
         output = "\n".join(VERDICT.findall(output))
     if path.match(PAGE_WITH_STATIC_PROGRAMS):
-        output = MESSAGES.sub("messages\n", EFFECTS.sub("effects", output))
+        output = EFFECTS.sub("effects", output).replace(RARE_MESSAGE, "")
     # A count decides whether its noun has a plural.
     return re.sub(r"s\b", "", NUMBER.sub("0", output)).split()
 
