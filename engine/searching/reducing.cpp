@@ -9,6 +9,7 @@
 #include <utility>
 
 #include <engine/searching/filtering_runner.hpp>
+#include <engine/searching/tolerance.hpp>
 #include <partita/trials/delays.hpp>
 #include <partita/trials/reducer.hpp>
 #include <partita/trials/stalls.hpp>
@@ -175,8 +176,9 @@ constexpr std::array reduction_passes{sync_first_files, shrink_or_confirm, keep_
 
 reduced_failure run_passes(const application& app, shrink_outcome failure, runner& trials,
                            const delay_screen& delays, const reduction_options& options) {
+    tolerating_runner tolerating(trials, app, options.shrink.plan, failure.smallest);
     reduction state{.app = app,
-                    .trials = trials,
+                    .trials = tolerating,
                     .delays = delays,
                     .options = options,
                     .before = std::move(failure)};

@@ -320,6 +320,19 @@ class Tolerance(PartCase):
                     self.assertEqual(len(recovering), 1, trial)
         self.assertGreater(waits, 20)
 
+    def test_a_shrink_keeps_the_steps_between_the_faults_of_two_nodes(self):
+        write("judge.py", "import socket", "link, senders = socket.socket(2, 2), set()",
+              "link.bind(('', 7))", "while len(senders) < 2: senders.add(link.recvfrom(9)[1][0])")
+        server = "bash -c 'test -e started && echo >/dev/udp/judge/7; touch started; sleep 1000'"
+        file = self.cluster(*(f"node {it}: {server}" for it in "abc"), "client: sleep 30",
+                            *(f"ready {it}: sleep 1" for it in "abc"),
+                            "node judge: /usr/bin/python3 -S judge.py", "spare: judge",
+                            "faults: kill, at most 1")
+        [found] = self.report("explore", file, "--set=first-start=off", code=1)["counterexamples"]
+        steps = self.report("corpus", "show", found)["schedule"]["steps"]
+        names = [(it.get("fault") or it.get("command") or {}).get("name") for it in steps]
+        self.assertRegex(" ".join(filter(None, names)), "^kill (restart|resolve_all) ready kill$")
+
 
 class SetUps(PartCase):
     def test_a_failure_in_a_first_start_also_fails_the_search_that_continues(self):

@@ -1,0 +1,40 @@
+#pragma once
+
+#include <cstddef>
+
+#include <engine/searching/filtering_runner.hpp>
+#include <partita/faults/plan.hpp>
+#include <partita/trials/application.hpp>
+
+/// Keeps a shrink within the number of faulty nodes that the system is meant to survive. Without
+/// the step that ends one fault, the next one can take a majority away, and a correct system then
+/// fails in the same way.
+namespace partita::engine {
+
+/// The largest numbers of nodes that the steps of a schedule make faulty together. A deviation
+/// does not count, because only its trial knows its time.
+struct fault_overlap {
+    std::size_t lasting = 0;  ///< the nodes whose fault or change has not ended
+    std::size_t unready = 0;  ///< also those for which no later step has waited
+
+    bool operator==(const fault_overlap&) const = default;
+};
+
+[[nodiscard]] fault_overlap overlap_of(const application&, const schedule&);
+
+/// Reports that a trial of programs holds if it has more faulty nodes than both the plan and the
+/// schedule `failing`. A plan that allows a full stop has no such limit.
+class tolerating_runner final : public filtering_runner {
+   public:
+    /// `next` and the application must outlive this.
+    tolerating_runner(runner& next, const application&, const std::optional<fault_plan>&,
+                      const schedule& failing);
+
+   private:
+    sink filtered(std::span<const trial_request>, const sink& callback) override;
+
+    const application& app_;
+    std::optional<fault_overlap> overlap_max_;
+};
+
+}  // namespace partita::engine

@@ -1,0 +1,67 @@
+#include <gtest/gtest.h>
+
+#include <engine/searching/tolerance.hpp>
+#include <partita/trials/cluster_offer.hpp>
+
+#include "recorded_reports.hpp"
+
+namespace partita::engine::tolerance_test {
+
+application cluster() {
+    application app;
+    app.runs_programs = true;
+    auto offer = std::make_shared<cluster_offer>();
+    offer->changed_node = [](const command& it) {
+        return it.name == "replace" ? std::optional(node_id(it.arguments.at(0))) : std::nullopt;
+    };
+    app.cluster_offer = offer;
+    return app;
+}
+
+schedule steps(const std::string& lines) { return test::schedule_of("app processes\n" + lines); }
+
+std::pair<int, int> overlap(const std::string& lines) {
+    const fault_overlap result = overlap_of(cluster(), steps(lines));
+    return {result.lasting, result.unready};
+}
+
+TEST(overlap_of, a_node_is_unready_until_a_step_waits_for_it) {
+    EXPECT_EQ(overlap("fault kill n1\nfault kill n2"), std::pair(2, 2));
+    EXPECT_EQ(overlap("fault kill n1\nfault restart n1\nfault kill n2"), std::pair(1, 2));
+    EXPECT_EQ(overlap("fault kill n1\nfault restart n1\nready\nfault kill n2"), std::pair(1, 1));
+    EXPECT_EQ(overlap("fault kill n1\nready\nfault restart n1\nfault kill n2"), std::pair(1, 2));
+    EXPECT_EQ(overlap("fault pause n1\nfault resolve_all\nreads\nfault kill n2"), std::pair(1, 1));
+}
+
+TEST(overlap_of, only_the_smaller_side_of_a_partition_counts) {
+    const std::string split = "fault partition { n1 } { n2 n3 }\n";
+    EXPECT_EQ(overlap(split + "fault kill n1\nfault clock n2 +1s"), std::pair(1, 1));
+    EXPECT_EQ(overlap(split + "fault kill n2"), std::pair(2, 2));
+    EXPECT_EQ(overlap(split + "fault heal\nverify\nfault kill n2"), std::pair(1, 1));
+}
+
+TEST(overlap_of, a_change_counts_until_it_is_awaited) {
+    EXPECT_EQ(overlap("replace n1 &\nfault kill n2"), std::pair(2, 2));
+    EXPECT_EQ(overlap("replace n1 &\nawait\nfault kill n2"), std::pair(1, 1));
+    EXPECT_EQ(overlap("replace n1\nfault kill n2"), std::pair(1, 1));
+}
+
+TEST(tolerating_runner, a_trial_may_exceed_the_plan_only_as_the_first_failure_does) {
+    const application app = cluster();
+    const schedule one = steps("fault kill n1");
+    const schedule two = steps("fault kill n1\nfault kill n2");
+    function_runner failing([](const schedule&) { return test::failure_of("exits"); });
+    const auto verdict_of_two = [&](const fault_plan& plan, const schedule& first) {
+        return tolerating_runner(failing, app, plan, first).run_one({&two, {}}).verdict;
+    };
+    fault_plan plan;
+    EXPECT_EQ(verdict_of_two(plan, one), verdict::holds);
+    EXPECT_EQ(verdict_of_two(plan, two), verdict::violated);
+    plan.allows_full_stop = true;
+    EXPECT_EQ(verdict_of_two(plan, one), verdict::violated);
+    plan = {};
+    plan.tolerance = 2;
+    EXPECT_EQ(verdict_of_two(plan, one), verdict::violated);
+}
+
+}  // namespace partita::engine::tolerance_test
