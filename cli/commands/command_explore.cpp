@@ -1,3 +1,4 @@
+#include <ctime>
 #include <random>
 
 #include <cli/options/plan_options.hpp>
@@ -9,6 +10,7 @@
 #include <cli/searches/extension.hpp>
 #include <cli/searches/search_report.hpp>
 #include <engine/replaying/files.hpp>
+#include <engine/replaying/input_files.hpp>
 #include <engine/searching/exploration.hpp>
 #include <engine/searching/findings.hpp>
 #include <engine/wording/outcome_text.hpp>
@@ -136,6 +138,17 @@ void check_ways_of_drawing(const explore_arguments& args, const subject& target)
             "--floor draws whole trials: expected no --continue, --schedule, --with or --commands");
 }
 
+/// A snapshot keeps what a program has read before a change, so its trials differ from new ones.
+void name_changed_input(std::timespec start, const application& app, const schedule& input,
+                        const isolation_options& isolation) try {
+    const std::vector<std::string> paths = inputs_changed_since(start, app, input, isolation);
+    if (paths.empty()) return;
+    complain(escaped(paths.front()) +
+             " has changed during the search, which can be the cause: search again");
+} catch (const interrupted&) {
+    return;
+}
+
 int explore_with(const session& invocation, explore_arguments args) {
     if (!args.seed) args.seed = std::random_device{}();
     const subject target = subject_of(invocation, args.trial);
@@ -173,6 +186,8 @@ int explore_with(const session& invocation, explore_arguments args) {
     if (!args.json) print(target.note + "seed: " + std::to_string(*args.seed) + "\n");
     if (!args.json && continued) print(continued->start_in_words());
     const interruptions signal_guard;
+    std::timespec start{};
+    (void)std::timespec_get(&start, TIME_UTC);
     const exploration result = search(invocation, target, plan, args, setup, continued, store);
     const search_report common{invocation, args, target, result, store};
     const auto& leak = result.leak;
@@ -203,6 +218,7 @@ int explore_with(const session& invocation, explore_arguments args) {
     if (args.all_occur && report.sometimes.empty())
         warn_of_idle_option("--all-occur", "no trial has declared a 'sometimes' condition");
 
+    if (leak) name_changed_input(start, target.app, leak->schedule, isolation);
     if (leak && report.coverage)
         complain("a program that reads its own code notices --coverage: try without it");
     finish_coverage(report.coverage, args.code);

@@ -132,15 +132,30 @@ input_files input_recorder::take_new() { return take_new(cached_digest_of_file);
 
 input_files input_recorder::take_new_stamps() { return take_new(stamp_of); }
 
-input_files input_recorder::take_new(std::string (*describe)(const std::string& path)) {
+std::string input_recorder::new_entries() const {
     std::string bytes;
     std::array<char, 1 << 16> buffer;
     for (;;) {
         const ssize_t count =
             ::pread(log_, buffer.data(), buffer.size(), taken_ + std::ssize(bytes));
-        if (count <= 0) break;
+        if (count <= 0) return bytes;
         bytes.append(buffer.data(), static_cast<std::size_t>(count));
     }
+}
+
+std::set<std::string> input_recorder::paths() const {
+    const std::string bytes = new_entries();
+    std::string_view log = bytes;
+    std::set<std::string> all;
+    for (auto fields = std::ranges::count(bytes, '\0'); fields >= 2; fields -= 2) {
+        all.insert(take_field(log));
+        (void)take_field(log);
+    }
+    return all;
+}
+
+input_files input_recorder::take_new(std::string (*describe)(const std::string& path)) {
+    const std::string bytes = new_entries();
     input_files files;
     std::string_view log = bytes;
     const auto refuse = [&](const std::string& path) {
@@ -188,6 +203,24 @@ std::optional<std::string> changed_input(const input_files& files,
         if (!is_image && digest_of_file(directory / path) != digest) return path;
     }
     return std::nullopt;
+}
+
+std::vector<std::string> inputs_changed_since(std::timespec start, const application& app,
+                                              const schedule& input,
+                                              const isolation_options& isolation) {
+    if (!detail::system_of(app).budgets.records_inputs) return {};
+    input_recorder recorder(".");
+    std::vector<std::string> paths;
+    (void)run_warm(app, input, isolation);
+    for (const std::string& path : recorder.paths()) {
+        struct stat status {};
+        if (::stat(path.c_str(), &status) == 0 && is_regular_input(path, status) &&
+            !is_own_output(path) &&
+            std::pair(status.st_ctim.tv_sec, status.st_ctim.tv_nsec) >
+                std::pair(start.tv_sec, start.tv_nsec))
+            paths.push_back(portable_path(path, std::filesystem::current_path()));
+    }
+    return paths;
 }
 
 std::string system_identity(const application& app, const schedule& input,

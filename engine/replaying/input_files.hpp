@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <ctime>
 #include <filesystem>
 #include <functional>
 #include <map>
@@ -8,6 +9,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <partita/workers/isolation.hpp>
 
@@ -37,6 +39,8 @@ class input_recorder {
     [[nodiscard]] input_files take_new();
     /// The same files with their stamp_of() in place of a digest. Use only one of the two.
     [[nodiscard]] input_files take_new_stamps();
+    /// The absolute paths of the files that take_new() would return, even if they have changed.
+    [[nodiscard]] std::set<std::string> paths() const;
     /// The files of images that take_new() has met: their real files, by their paths in the images.
     [[nodiscard]] const std::multimap<std::string, std::string>& image_files() const {
         return image_files_;
@@ -44,6 +48,7 @@ class input_recorder {
 
    private:
     [[nodiscard]] input_files take_new(std::string (*describe)(const std::string& path));
+    [[nodiscard]] std::string new_entries() const;
     void append(std::string_view path, const std::string& stamp);
 
     std::filesystem::path directory_;
@@ -66,6 +71,12 @@ inline constexpr const char* images_input = "images";
 /// images, whose digests begin with `sha256:`.
 [[nodiscard]] std::optional<std::string> changed_input(const input_files&,
                                                        const std::filesystem::path& directory);
+
+/// Runs one trial. Returns the paths of the files that it reads and that have been written or
+/// replaced since that real time, as by the installation of a package.
+[[nodiscard]] std::vector<std::string> inputs_changed_since(std::timespec, const application&,
+                                                            const schedule&,
+                                                            const isolation_options&);
 
 /// Returns a text that identifies the system under test, wherever its directory is: its cluster
 /// file, and the contents of the files that one trial of the schedule reads. Unlike a list of

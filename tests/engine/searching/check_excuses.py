@@ -180,7 +180,8 @@ class Determinism(ExcuseCase):
 
     def test_each_command_compares_the_output(self):
         self.assertIn("write", self.text("run", "--twice", "--", "./dice", "0", code=3))
-        self.text("explore", "--trials=1", "--", "./dice", "0", code=3)
+        self.assertNotIn("has changed", self.text("explore", "--trials=1", "--", "./dice", "0",
+                                                  code=3))
         self.text("test", "--seed=1", "--", "./dice", "0", code=3)
         self.text("crash-test", "--check=true", "--", "sh", "-c", "./dice 0; touch a", code=3)
 

@@ -136,6 +136,7 @@ class Isolation(Case):
         file = self.servers("print(os.read(os.open('changing', 0), 9))")
         text = self.partita("explore", file, "--set=logs=on", "--trials=3", "--seed=1", code=3)
         self.assertRegex(" ".join(text.split()), r'thread: \d+, name: "read"')
+        self.assertIn("changing has changed during the search", text)
 
     def test_an_export_of_why_reports_nondeterminism(self) -> None:
         self.keep_changing("changing")
