@@ -223,6 +223,8 @@ not ok 2 - later # TODO
     {"thread 'main' (13583) panicked at r.rs:1:12:\nassertion `left == right` failed\n"
      "  left: 1\n right: 2\n",
      "panic: assertion `left == right` failed left: 1 right: 2 at r.rs:1"},
+    {"==== PANIC ====\npanicked at src/r.rs:2:5:\nno key\n\nPlease report this.\n",
+     "panic: no key at r.rs:2"},
     {"thread 'main' panicked at 'assertion failed: a < 3', src/r.rs:2:5\n",
      "panic: `a < 3` at r.rs:2"},
     {"test one ... FAILED\n\nfailures:\n\n---- one stdout ----\n\n"

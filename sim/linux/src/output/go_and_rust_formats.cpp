@@ -180,11 +180,14 @@ error_list read_go_test(report_lines report) {
 //     no price
 //
 //     thread 'main' panicked at 'no price', pay.rs:3:9
+//
+// A program's own hook usually prints the same without the thread.
 
-constexpr std::string_view rust_panic_mark = " panicked at ";
+constexpr std::string_view rust_panic_mark = "panicked at ";
 
 std::optional<std::size_t> begins_rust_panic(std::string_view line, const line_context&) {
-    return here_if(contains(line, "thread '") && contains(line, rust_panic_mark));
+    return here_if(line.starts_with(rust_panic_mark) ||
+                   (contains(line, "thread '") && contains(line, rust_panic_mark)));
 }
 
 /// The place with which the message of the old form ends. Its line is 0 if there is none.

@@ -28,7 +28,7 @@ std::string quoted_end(std::string_view stream, const std::deque<std::string>& l
 /// The runtimes of Go, Rust and Java print the message of a fatal error before its stack.
 bool announces_crash(std::string_view line) {
     return line.starts_with("panic: ") || line.starts_with("fatal error: ") ||
-           line.starts_with("Exception in thread ") ||
+           line.starts_with("Exception in thread ") || line.starts_with("panicked at ") ||
            (line.starts_with("thread '") && line.find("' panicked at ") != line.npos);
 }
 
