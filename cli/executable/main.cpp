@@ -1,5 +1,8 @@
+#include <filesystem>
+
 #include <cli/crash_test/command_crash_test.hpp>
 #include <cli/full/full_parts.hpp>
+#include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
 #include <entrances/suites/runners/listing.hpp>
 #include <partita/applications/crash_test.hpp>
@@ -17,6 +20,11 @@
 #endif
 
 int main(int argc, char** argv) {
+    // The applications of programs look it up as soon as they are made.
+    if (std::error_code error; std::filesystem::current_path(error).empty()) {
+        partita::cli::complain("partita: the current directory: " + error.message());
+        return partita::cli::exit_code::bad_input;
+    }
     auto applications = partita::stock_applications();
 #if __has_include(<partita/applications/libraft.hpp>)
     applications.push_back(partita::libraft::replicated_list());

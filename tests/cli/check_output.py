@@ -26,6 +26,12 @@ class OutputCase(ClusterCase):
 
 
 class Results(OutputCase):
+    def test_a_directory_that_was_removed_is_refused_in_one_line(self):
+        script = 'mkdir gone && cd gone && rmdir ../gone && exec "$0" list'
+        result = subprocess.run(["sh", "-c", script, PARTITA], capture_output=True, text=True)
+        self.assertEqual((result.returncode, result.stderr),
+                         (2, "partita: the current directory: No such file or directory\n"))
+
     def test_a_failure_ends_with_the_next_commands(self):
         self.brief("new", "shop", "--service")
         text = self.brief("explore", "shop/test.cluster", "--seed=1", code=1)
