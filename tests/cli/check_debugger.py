@@ -54,6 +54,14 @@ class Native(DebuggerCase):
         event = re.findall(r"SIGKILL\)  \(event (\d+)", self.partita("logs", "a.schedule", code=1))
         self.assertIn("add (amount=2", self.gdb("break add", "continue", at=event[0]))
 
+    def test_it_stops_where_a_server_does_not_recover(self):
+        file = self.cluster("node db: sh -c 'test -e a && touch b; touch a; exec sleep 1000'",
+                            "ready db: test ! -e b", "client: sleep 1", "recovers: 30s")
+        write("a.schedule", f"app processes cluster={file}", "fault kill db")
+        text = self.gdb("backtrace")
+        self.assertIn("nanosleep", text)
+        self.assertIn(UNCHANGED, text)
+
     def test_a_debugger_can_connect_to_a_socket(self):
         with subprocess.Popen([PARTITA, "debug", "a.schedule", "--listen=socket"],
                               stderr=subprocess.PIPE, text=True) as session:

@@ -38,7 +38,12 @@ outcome run(const application& application, const schedule& schedule, const run_
 }
 
 outcome run(const application& application, const schedule& schedule, const run_options& options) {
-    workspace space;
+    // A listener runs on the stack of the fiber that records an event, and may be a debugger.
+    constexpr std::size_t listening_stack_bytes = 1 << 20;
+    stack_pool::options stacks;
+    if (options.listener != nullptr && application.runs_programs)
+        stacks.stack_bytes = listening_stack_bytes;
+    workspace space(stacks);
     return run_with(application, schedule, options, space, {.uses_cache = false});
 }
 
