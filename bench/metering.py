@@ -50,18 +50,20 @@ def reap_orphans(command: int) -> None:
 
 
 def run_metered(command: list[str], folder: Path, is_over: Callable[[float], bool],
-                real_seconds_max: float = REAL_SECONDS_MAX) -> Metered:
+                real_seconds_max: float = REAL_SECONDS_MAX,
+                sample_seconds: float = SAMPLE_SECONDS,
+                environment: dict[str, str] | None = None) -> Metered:
     """Sends SIGINT once `is_over(processor seconds)`. This process must have no other children."""
     # The time of an orphan would otherwise be added to that of process 1.
     ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
     earlier, start = seconds_of_descendants(), time.monotonic()
     samples, was_stopped = [(0.0, 0.0)], False
     with tempfile.TemporaryFile("w+") as output, tempfile.TemporaryFile("w+") as errors:
-        with subprocess.Popen(command, cwd=folder, stdin=subprocess.DEVNULL, stdout=output,
-                              stderr=errors) as child:
+        with subprocess.Popen(command, cwd=folder, env=environment, stdin=subprocess.DEVNULL,
+                              stdout=output, stderr=errors) as child:
             while child.returncode is None:
                 with suppress(subprocess.TimeoutExpired):
-                    child.wait(SAMPLE_SECONDS)
+                    child.wait(sample_seconds)
                 reap_orphans(child.pid)
                 # A process that ends during a sample may be missing from it.
                 seconds = max(seconds_of_descendants() - earlier, samples[-1][1])
