@@ -1,4 +1,5 @@
-"""check_results.py PARTITA [TEST...]: the stored results, their tables, and `tools/bench hunt`."""
+"""check_results.py PARTITA [TEST...]: the stored results, the hunt and the blind test."""
+import dataclasses
 import json
 import os
 import pathlib
@@ -9,6 +10,7 @@ import unittest
 from case import PARTITA, ROOT, Case
 
 sys.path[:0] = [str(ROOT / "bench/hunt"), str(ROOT / "bench")]
+import blind_reports  # noqa: E402
 import main as hunt  # noqa: E402
 import tables  # noqa: E402
 
@@ -32,6 +34,32 @@ class Stored(unittest.TestCase):
             self.assertLessEqual({it["label"] for it in causes}, {"new", "known", "harness"})
 
 
+class Reports(unittest.TestCase):
+    def test_exactly_the_shown_bugs_have_a_schedule_for_their_file(self):
+        self.assertLessEqual({it["status"] for it in blind_reports.reports().values()},
+                             set(blind_reports.STATUSES))
+        schedules = {it.stem: it.read_text() for it in blind_reports.FOLDER.glob("schedules/*")}
+        self.assertCountEqual(schedules, [it.name for it in blind_reports.shown_bugs()])
+        for bug in blind_reports.shown_bugs():
+            file = ROOT / "examples/servers" / bug.file
+            self.assertTrue(file.exists(), file)
+            self.assertIn(f" cluster={file.name}", schedules[bug.name])
+            self.assertRegex(schedules[bug.name], bug.needs or ".")
+
+    def test_the_bugs_of_one_version_have_one_file(self):
+        pairs = {(it.version, it.file) for it in blind_reports.shown_bugs()}
+        self.assertEqual(len(dict(pairs)), len(pairs))
+
+    def test_a_counterexample_must_match_all_expressions(self):
+        bug = dataclasses.replace(blind_reports.shown_bugs()[0], symptom="^exits: .*SIGSEGV",
+                                  needs="kill", log=["no ", "key"])
+        crash = {"property": "exits", "kind": "server exited", "explanation": "by SIGSEGV"}
+        self.assertTrue(bug.is_shown_by(crash, "fault kill db", "db | no key"))
+        self.assertFalse(bug.is_shown_by(crash | {"explanation": "1"}, "fault kill db", "no key"))
+        self.assertFalse(bug.is_shown_by(crash, "fault pause db", "no key"))
+        self.assertFalse(bug.is_shown_by(crash, "fault kill db", "no term"))
+
+
 @unittest.skipUnless(os.path.exists("/usr/sbin/ovsdb-server"), "no servers")
 class Hunt(Case):
     def test_a_short_hunt_stores_its_result(self):
@@ -42,6 +70,17 @@ class Hunt(Case):
         self.assertEqual(result.keys(), tables.stored("hunt/ovsdb").keys())
         self.assertEqual(run.returncode, int(bool(hunt.failures_without_cause("ovsdb", result))))
         self.assertIn(f"ovsdb: {result['trials']} trials", run.stdout)
+
+    def test_a_short_blind_test_stores_a_result_of_the_search_and_of_the_floor(self):
+        command = [sys.executable, "-B", blind_reports.FOLDER / "main.py", "ovsdb-3.1.0",
+                   "--seconds=1", "--program", PARTITA, "--versions=.", "--results=results",
+                   "--corpora=corpora"]
+        self.assertEqual(subprocess.run(command, stderr=subprocess.DEVNULL).returncode, 2)
+        pathlib.Path("ovsdb-3.1.0").mkdir()  # Without its own programs, those of Debian run.
+        self.assertRegex(subprocess.check_output(command, text=True),
+                         r"search: \d+ trials; . of 1 bugs.*\n.*floor: \d+ trials")
+        self.assertCountEqual(os.listdir("results"),
+                              ["ovsdb-3.1.0-search.json", "ovsdb-3.1.0-floor.json"])
 
     def test_the_defects_of_ovsdb_show_in_its_example(self):
         run = subprocess.run([ROOT / "tools/servers", "ovsdb"], stdout=subprocess.PIPE, text=True,
