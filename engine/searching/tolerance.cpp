@@ -83,7 +83,7 @@ fault_overlap overlap_of(const application& app, const schedule& input) {
 tolerating_runner::tolerating_runner(runner& next, const application& app,
                                      const std::optional<fault_plan>& plan, const schedule& failing)
     : filtering_runner(next), app_(app) {
-    if (!plan || plan->allows_full_stop || !app.runs_programs) return;
+    if (!plan || plan->allows_full_stop || !app.file) return;
     const fault_overlap own = overlap_of(app, failing);
     const std::size_t tolerance = plan->tolerance;
     overlap_max_ = {std::max(own.lasting, tolerance), std::max(own.unready, tolerance)};

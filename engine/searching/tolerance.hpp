@@ -22,7 +22,7 @@ struct fault_overlap {
 
 [[nodiscard]] fault_overlap overlap_of(const application&, const schedule&);
 
-/// Reports that a trial of programs holds if it has more faulty nodes than both the plan and the
+/// Reports that a trial of a cluster holds if it has more faulty nodes than both the plan and the
 /// schedule `failing`. A plan that allows a full stop has no such limit.
 class tolerating_runner final : public filtering_runner {
    public:
