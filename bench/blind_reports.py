@@ -26,10 +26,12 @@ class Bug:
     log: str | list[str] = ""
     needs: str = ""
 
-    def is_shown_by(self, violation: dict[str, Any], schedule: str, logs: str) -> bool:
+    def may_explain(self, violation: dict[str, Any], schedule: str) -> bool:
         text = "{property}: {kind}: {explanation}".format(**violation)
-        return bool(re.search(self.symptom, text) and re.search(self.needs, schedule)
-                    and re.search("".join(self.log), logs))
+        return bool(re.search(self.symptom, text) and re.search(self.needs, schedule))
+
+    def is_shown_by(self, violation: dict[str, Any], schedule: str, logs: str) -> bool:
+        return self.may_explain(violation, schedule) and bool(re.search("".join(self.log), logs))
 
 
 def reports() -> dict[str, dict[str, Any]]:

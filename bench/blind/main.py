@@ -2,7 +2,8 @@
 """Searches for public bugs that were chosen after the search and the cluster files were frozen.
 
 reports.toml lists the bugs. Each affected version gets one default search and one of the floor,
-whose results are stored in bench/results/blind. The counterexamples are in build/blind."""
+whose results are stored in bench/results/blind. The counterexamples, their logs and the log of all
+trials are in build/blind."""
 
 import argparse
 import json
@@ -96,14 +97,18 @@ def measure(bugs: list[Bug], contestant: str, arguments: argparse.Namespace) -> 
     folder = arguments.corpora.resolve() / f"{bugs[0].version}-{contestant}"
     version = Version(bugs[0].version, copied_file(bugs[0], folder), arguments)
     corpus = folder / "found.db"
-    options = [*(f"--set={it}" for it in version.parameters), WATCHDOG, *CONTESTANTS[contestant]]
+    options = [*(f"--set={it}" for it in version.parameters), WATCHDOG, *CONTESTANTS[contestant],
+               f"--trial-log={folder / 'trials.log'}"]
     report = search(arguments.program, version.file, arguments.seconds, corpus, options,
                     version.environment)
     result = result_of(arguments.program, report)
     for stored, failure in zip(result["failures"], report.get("bugs", [])):
         words = failure["id"], f"--corpus={corpus}"
         schedule = re.sub(r"(?m)^#.*\n", "", version.output_of("corpus", "show", *words))
-        logs = version.output_of("logs", *words, WATCHDOG)
+        logs = ""
+        if any(it.may_explain(failure["violation"], schedule) for it in bugs):
+            logs = version.output_of("logs", *words, WATCHDOG)  # This can take minutes.
+            (folder / f"{failure['id']}.log").write_text(logs, encoding="utf-8")
         stored["bugs"] = [it.name for it in bugs
                           if it.is_shown_by(failure["violation"], schedule, logs)]
     return result
