@@ -64,7 +64,9 @@ def seconds_of_a_trial(partita: Path, command: list[str], seed: int) -> float:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("partita", type=executable)
-    partita = parser.parse_args().partita
+    parser.add_argument("--json", action="store_true", help="seconds, by runner")
+    options = parser.parse_args()
+    seconds = {}
     with tempfile.TemporaryDirectory() as directory:
         os.chdir(directory)
         Path("test_sum.py").write_text(PYTHON_TEST)
@@ -72,12 +74,16 @@ def main() -> None:
                        env=os.environ | {"GO111MODULE": "off", "GOPATH": "/usr/share/gocode"})
         for name, (command, repeats) in COMMANDS.items():
             rounds = [(seconds_on_linux(command + repeats), seconds_of_a_process(command),
-                       seconds_of_a_trial(partita, command, seed))
+                       seconds_of_a_trial(options.partita, command, seed))
                       for seed in range(1, ROUNDS + 1)]
             linux, process, trial = (statistics.median(it) for it in zip(*rounds))
-            print(f"{name:8} a trial {trial * 1000:.1f} ms   "
-                  f"a repetition {linux * 1000:.3f} ms, ratio {trial / linux:.0f}   "
-                  f"a process {process * 1000:.2f} ms, ratio {trial / process:.2f}", flush=True)
+            seconds[name] = {"trial": trial, "repetition": linux, "process": process}
+            if not options.json:
+                print(f"{name:8} a trial {trial * 1000:.1f} ms   "
+                      f"a repetition {linux * 1000:.3f} ms, ratio {trial / linux:.0f}   "
+                      f"a process {process * 1000:.2f} ms, ratio {trial / process:.2f}", flush=True)
+    if options.json:
+        print(json.dumps(seconds))
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@ import re
 import shutil
 import statistics
 import subprocess
+import sys
 import tempfile
 import time
 import tomllib
@@ -13,6 +14,7 @@ from concurrent.futures import Executor
 from dataclasses import asdict, dataclass, replace
 from itertools import cycle, groupby, permutations
 from pathlib import Path
+from typing import Any
 
 from building import BUILT, build, folder_of
 from contest import HOLDS, INCONCLUSIVE, VIOLATED
@@ -184,7 +186,8 @@ class Judging:
 
 
 def measure_changes(pool: Executor, judging: Judging, changes: list[Change],
-                    judges: list[str]) -> None:
+                    judges: list[str]) -> dict[tuple[str, str], list[Verdict]]:
+    """Returns the verdicts by judge and sort of change. The progress goes to standard error."""
     by_subject = groupby(sorted(changes, key=lambda it: it.name), lambda it: it.open_bug.subject)
     list(pool.map(build_changes, [list(group) for _, group in by_subject]))
     unknown: list[str] = []
@@ -193,16 +196,26 @@ def measure_changes(pool: Executor, judging: Judging, changes: list[Change],
         corpora = zip(open_bugs, pool.map(judging.corpus_of, open_bugs.values()))
         unknown = [name for name, file in corpora if file.stat().st_size == 0]
     for name in unknown:
-        print(f"{name} is not found alone, so only --base judges its changes", flush=True)
+        print(f"{name} is not found alone, so only --base judges its changes", file=sys.stderr)
     futures = [(judge, it, pool.submit(judging.verdict_of, judge, it)) for judge in judges
                for it in changes if (judge != "regress" or it.sort == "innocent")
                and (judge == "base" or it.open_bug.name not in unknown)]
     verdicts: dict[tuple[str, str], list[Verdict]] = {}
     for judge, change, future in futures:
-        print(f"{judge}: {change.name} ({change.sort}): exit {future.result().code}", flush=True)
+        print(f"{judge}: {change.name} ({change.sort}): exit {future.result().code}",
+              file=sys.stderr)
         verdicts.setdefault((judge, change.sort), []).append(future.result())
+    return verdicts
+
+
+def print_verdicts(verdicts: dict[tuple[str, str], list[Verdict]], is_json: bool) -> None:
+    rows: list[dict[str, Any]] = []
     for (judge, sort), own in verdicts.items():
         codes, seconds = [it.code for it in own], [it.seconds for it in own]
-        print(f"{judge}, {sort}: {codes.count(VIOLATED)} of {len(own)} fail, "
-              f"{codes.count(INCONCLUSIVE)} inconclusive; {statistics.median(seconds):.0f} s "
-              f"at the median, {max(seconds):.0f} s at most")
+        rows.append({"judge": judge, "sort": sort, "changes": len(own),
+                     "failing": codes.count(VIOLATED), "inconclusive": codes.count(INCONCLUSIVE),
+                     "seconds_median": statistics.median(seconds), "seconds_max": max(seconds)})
+    print(json.dumps(rows) if is_json else "\n".join(
+        "{judge}, {sort}: {failing} of {changes} fail, {inconclusive} inconclusive; "
+        "{seconds_median:.0f} s at the median, {seconds_max:.0f} s at most".format(**it)
+        for it in rows))

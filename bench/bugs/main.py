@@ -17,7 +17,8 @@ from pathlib import Path
 sys.path.insert(1, str(Path(__file__).resolve().parents[1]))
 
 from building import BUILT, build, build_protocols  # noqa: E402
-from changes import JUDGES, Judging, draw_changes, measure_changes, read_finds  # noqa: E402
+from changes import (JUDGES, Judging, draw_changes, measure_changes, print_verdicts,  # noqa: E402
+                     read_finds)
 from contest import Contestant, Search, problem_of_witness, result_of  # noqa: E402
 from damage import count_damage, format_damage, has_marks  # noqa: E402
 from mutating import BadInput  # noqa: E402
@@ -219,9 +220,10 @@ def main() -> int:
         if arguments.changes:
             # A selection has the same changes as the whole run.
             changes = draw_changes(read_finds(), arguments.changes, arguments.first_seed)
-            measure_changes(pool, Judging(arguments.program, arguments.results),
-                            [it for it in changes if it.open_bug in bugs],
-                            arguments.judge or list(JUDGES))
+            verdicts = measure_changes(pool, Judging(arguments.program, arguments.results),
+                                       [it for it in changes if it.open_bug in bugs],
+                                       arguments.judge or list(JUDGES))
+            print_verdicts(verdicts, arguments.json)
             return 0
         return report(bugs, run_searches(pool, contestants, bugs, arguments), arguments)
     finally:

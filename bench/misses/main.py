@@ -2,6 +2,7 @@
 """Runs default searches on broken programs, and prints which bugs they pass over in silence."""
 
 import argparse
+import json
 import os
 import shlex
 import signal
@@ -33,6 +34,7 @@ def parse_arguments() -> argparse.Namespace:
         help="the programs are built and kept here")
     add("--quick", action="store_true", help="a few variants of each entrance")
     add("--verbose", action="store_true", help="print each result when it arrives")
+    add("--json", action="store_true", help="the outcome of each variant")
     add("--packages", action="store_true", help="print the Debian packages that they need instead")
     try:
         return parser.parse_args()
@@ -65,6 +67,10 @@ def format_table(rows: list[Row]) -> str:
         lines.append(f"{name:12}{len(group):8}"
                      + "".join(f"  {counts[it]:{len(it.value)}}" for it in COLUMNS))
     return "\n".join(lines)
+
+
+def format_json(rows: list[Row]) -> str:
+    return json.dumps({row.variant.label: row.outcome.value for row in rows})
 
 
 def format_failure(row: Row, arguments: argparse.Namespace) -> str:
@@ -102,7 +108,7 @@ def main() -> int:
                   "\n".join(format_later(row) for row in rows
                             if row.variant.later and row not in failures),
                   format_table(rows)]
-    print("\n\n".join(filter(None, paragraphs)))
+    print(format_json(rows) if arguments.json else "\n\n".join(filter(None, paragraphs)))
     return 0 if all(row.is_expected for row in rows) else 1
 
 

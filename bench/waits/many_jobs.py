@@ -1,9 +1,10 @@
 """How much faster a search is with more jobs, and how much more processor time it takes."""
 
 import re
+from collections.abc import Iterator
 
 from dispatch_model import lengthened, read_log, speed_up
-from measuring import ROOT, Plan, copy_of, measure, print_row
+from measuring import ROOT, Plan, Row, copy_of, measure
 
 SYSTEMS = {"shop": ROOT / "bench" / "bugs" / "programs" / "shop" / "shop.cluster",
            "postgresql": ROOT / "examples" / "servers" / "postgresql" / "postgresql.cluster"}
@@ -11,8 +12,8 @@ SYSTEMS = {"shop": ROOT / "bench" / "bugs" / "programs" / "shop" / "shop.cluster
 NIGHT_TRIALS = 100_000
 
 
-def run(plan: Plan) -> None:
-    print_row("", "seed", "1 job, s", "2 jobs, s", "speed-up", "processor", "16 jobs", "ratio")
+def run(plan: Plan) -> Iterator[Row]:
+    yield ["", "seed", "1 job, s", "2 jobs, s", "speed-up", "processor", "16 jobs", "ratio"]
     for name, original in SYSTEMS.items():
         for seed in plan.seeds if re.search(plan.only, name) else []:
             for build, program in plan.builds:
@@ -24,14 +25,14 @@ def run(plan: Plan) -> None:
                         for jobs in (1, 2, 16))
                 if len({it.report["digest"] for it in (one, two, many)}) != 1:
                     raise SystemExit(f"{name}: the search depends on --jobs")
-                print_row(f"{name}, {build}", seed, one.seconds, two.seconds,
-                          one.seconds / two.seconds, one.processor_seconds, many.processor_seconds,
-                          many.processor_seconds / one.processor_seconds)
+                yield [f"{name}, {build}", seed, one.seconds, two.seconds,
+                       one.seconds / two.seconds, one.processor_seconds, many.processor_seconds,
+                       many.processor_seconds / one.processor_seconds]
 
 
-def run_model(plan: Plan) -> None:
+def run_model(plan: Plan) -> Iterator[Row]:
     """A model: the speed-up with more cores. Longer searches than the measured one are drawn."""
-    print_row("cores: trials", "seed", "measured", "16: 100", "16: 1,000", "64: 1,000", "64: night")
+    yield ["cores: trials", "seed", "measured", "16: 100", "16: 1,000", "64: 1,000", "64: night"]
     for name, original in SYSTEMS.items():
         for seed in plan.seeds if re.search(plan.only, name) else []:
             with copy_of(original) as file:
@@ -40,5 +41,5 @@ def run_model(plan: Plan) -> None:
                         "--no-save", "--trial-log", "trials.log")
                 trials = read_log(file.parent / "trials.log")
             thousand = lengthened(trials, 1000)
-            print_row(name, seed, len(trials), speed_up(trials[:100], 16), speed_up(thousand, 16),
-                      speed_up(thousand, 64), speed_up(lengthened(trials, NIGHT_TRIALS), 64))
+            yield [name, seed, len(trials), speed_up(trials[:100], 16), speed_up(thousand, 16),
+                   speed_up(thousand, 64), speed_up(lengthened(trials, NIGHT_TRIALS), 64)]

@@ -17,6 +17,8 @@ from typing import Any
 ROOT = Path(__file__).resolve().parents[2]
 PR_SET_CHILD_SUBREAPER = 36
 
+Row = list[object]
+
 
 @dataclass(frozen=True)
 class Plan:
@@ -74,6 +76,6 @@ def copy_of(file: Path) -> Iterator[Path]:
         yield folder / file.name
 
 
-def print_row(*cells: object) -> None:
+def print_row(cells: Row) -> None:
     texts = [f"{it:.2f}" if isinstance(it, float) else str(it) for it in cells]
     print(f"{texts[0]:<22}", *(f"{it:>11}" for it in texts[1:]), flush=True)

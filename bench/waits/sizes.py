@@ -6,7 +6,7 @@ from pathlib import Path
 from subprocess import run as run_command
 from tempfile import TemporaryDirectory
 
-from measuring import ROOT, Plan, measure, print_row
+from measuring import ROOT, Plan, Row, measure
 
 CHAIN = ["app processes", "param STAGES=Xd MARK=none PAUSE_MS=400",
          "env STAGES=${STAGES} MARK=${MARK}", "node front: ./chain front",
@@ -28,11 +28,11 @@ def write_cluster(folder: Path, *lines: str) -> str:
     return "test.cluster"
 
 
-def run_disk(plan: Plan) -> None:
+def run_disk(plan: Plan) -> Iterator[Row]:
     """The difference between a long and a short search leaves the set-up out."""
     few, many = 4, 40 if plan.is_quick else 404
     sizes = ["1M", "10M" if plan.is_quick else "1G"]
-    print_row("ms per trial", "seed", *sizes, "ratio")
+    yield ["ms per trial", "seed", *sizes, "ratio"]
     with folder_with("chain") as folder:
         for seed in plan.seeds:
             for build, program in plan.builds:
@@ -48,13 +48,13 @@ def run_disk(plan: Plan) -> None:
                                 "--kinds", "kill,crash", "--trials", it).processor_seconds
                         for it in (few, trials))
                     costs.append(1000 * (long - short) / (trials - few))
-                print_row(build, seed, *costs, costs[1] / costs[0])
+                yield [build, seed, *costs, costs[1] / costs[0]]
 
 
-def run_machines(plan: Plan) -> None:
+def run_machines(plan: Plan) -> Iterator[Row]:
     """Pairs of servers that send each other heartbeats."""
     counts = [2, 10] if plan.is_quick else [10, 30, 100]
-    print_row("ms per trial, machine", "seed", *counts)
+    yield ["ms per trial, machine", "seed", *counts]
     with folder_with("takeover") as folder:
         for seed in plan.seeds:
             for build, program in plan.builds:
@@ -66,4 +66,4 @@ def run_machines(plan: Plan) -> None:
                     search = measure(program, folder, "explore", file, "--seed", seed, "--jobs", 1,
                                      "--trials", 24, "--budget", "2m", "--json")
                     costs.append(1000 * search.processor_seconds / search.report["trials"] / count)
-                print_row(build, seed, *costs)
+                yield [build, seed, *costs]

@@ -1,11 +1,12 @@
 """The processor time from the start of a search to a confirmed fix: explore, why and regress."""
 
 import re
+from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from statistics import geometric_mean
 
-from measuring import ROOT, Plan, copy_of, measure, print_row
+from measuring import ROOT, Plan, Row, copy_of, measure
 
 SERVERS = ROOT / "examples" / "servers"
 
@@ -29,9 +30,9 @@ BUGS = [
         "-Xmx128m -Dzookeeper.forceSync=no")]
 
 
-def wait_for(program: Path, bug: Bug, seed: int, label: str) -> float | None:
-    """Prints one row. Returns the processor time, or None if the search has missed the bug or
-    ended at another one, which the fix does not remove."""
+def wait_for(program: Path, bug: Bug, seed: int) -> tuple[Row, float | None]:
+    """Returns the cells of a row, and the processor time. That is None if the search has missed the
+    bug or ended at another one, which the fix does not remove."""
     with copy_of(bug.file) as file:
         correct = file.read_text()
         file.write_text(correct.replace(bug.correct, bug.broken))
@@ -39,8 +40,7 @@ def wait_for(program: Path, bug: Bug, seed: int, label: str) -> float | None:
                          "--trials", 500)
         command = re.search(r"^explain: \S+ why (\w+)", search.output, re.MULTILINE)
         if not command:
-            print_row(label, seed, "not found")
-            return None
+            return ["not found"], None
         why = measure(program, file.parent, "why", command[1])
         stored = measure(program, file.parent, "corpus", "show", command[1], "--json").report
         file.write_text(correct)
@@ -49,20 +49,23 @@ def wait_for(program: Path, bug: Bug, seed: int, label: str) -> float | None:
     neighbours = re.search(r"tried (\d+) similar", regress.output)
     times = [it.processor_seconds for it in (search, why, regress)]
     lines = len(stored["schedule"]["steps"]) + len(stored["schedule"]["deviations"])
-    print_row(label, seed, trials[1] if trials else "?", lines, neighbours[1] if neighbours else 0,
-              "fixed" if regress.code == 0 else f"exit {regress.code}", *times, sum(times))
-    return sum(times) if regress.code == 0 else None
+    return ([trials[1] if trials else "?", lines, neighbours[1] if neighbours else 0,
+             "fixed" if regress.code == 0 else f"exit {regress.code}", *times, sum(times)],
+            sum(times) if regress.code == 0 else None)
 
 
-def run(plan: Plan) -> None:
-    print_row("", "seed", "trials", "lines", "neighbours", "result", "explore", "why", "regress",
-              "all")
+def run(plan: Plan) -> Iterator[Row]:
+    yield ["", "seed", "trials", "lines", "neighbours", "result", "explore", "why", "regress",
+           "all"]
     ratios = []
     for bug in (it for it in BUGS[:1 if plan.is_quick else None] if re.search(plan.only, it.name)):
         for seed in plan.seeds:
-            times = [wait_for(program, bug, seed, f"{bug.name}, {name}")
-                     for name, program in plan.builds]
+            times = []
+            for name, program in plan.builds:
+                cells, seconds = wait_for(program, bug, seed)
+                yield [f"{bug.name}, {name}", seed, *cells]
+                times.append(seconds)
             if len(times) == 2 and times[0] and times[1]:
                 ratios.append(times[0] / times[1])
     if ratios:
-        print(f"this build needs {geometric_mean(ratios):.2f} of the other's time (geometric mean)")
+        yield ["this / other, geometric mean", geometric_mean(ratios)]

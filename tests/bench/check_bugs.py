@@ -1,6 +1,8 @@
 """check_bugs.py PARTITA [TEST...]: the rules of `tools/bench bugs`."""
+import contextlib
 import dataclasses
 import hashlib
+import io
 import json
 import pathlib
 import sys
@@ -92,6 +94,14 @@ class Changes(unittest.TestCase):
                          (40, 20))
         edits = [it.edit for it in drawn if it.sort == "innocent"]
         self.assertEqual((len(edits), len(set(edits))), (40, 9))
+
+    def test_the_json_counts_the_verdicts(self):
+        verdicts = [changes.Verdict(*it, output="") for it in [(1, 9), (4, 2), (0, 3)]]
+        with contextlib.redirect_stdout(io.StringIO()) as output:
+            changes.print_verdicts({("base", "innocent"): verdicts}, is_json=True)
+        self.assertEqual(json.loads(output.getvalue()), [
+            {"judge": "base", "sort": "innocent", "changes": 3, "failing": 1, "inconclusive": 1,
+             "seconds_median": 3, "seconds_max": 9}])
 
 
 class Damage(unittest.TestCase):
