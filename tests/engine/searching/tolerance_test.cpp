@@ -9,6 +9,7 @@ namespace partita::engine::tolerance_test {
 
 application cluster() {
     application app;
+    app.runs_programs = true;
     app.file.emplace();
     auto offer = std::make_shared<cluster_offer>();
     offer->changed_node = [](const command& it) {
