@@ -6,6 +6,7 @@
 #include <vector>
 
 #include <partita/faults/fault_row.hpp>
+#include <partita/faults/kind.hpp>
 #include <partita/trials/cluster_offer.hpp>
 #include <partita/trials/supervision.hpp>
 

@@ -1,6 +1,8 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
+#include <span>
 
 #include <engine/searching/filtering_runner.hpp>
 #include <partita/faults/plan.hpp>
