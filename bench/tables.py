@@ -11,6 +11,8 @@ import tomllib
 from pathlib import Path
 from typing import Any, Callable, Iterator
 
+from blind_reports import CONTESTANTS, STATUSES, Bug, reports, shown_bugs
+
 FOLDER = Path(__file__).resolve().parent
 TABLE = re.compile(r"^(<!-- table (\S+) -->\n)(?:\|.*\n)*", re.MULTILINE)
 
@@ -29,11 +31,43 @@ def hunt() -> Iterator[Row]:
                *map(labels.count, ("new", "known", "harness"))]
 
 
-TABLES: dict[str, Callable[[], Iterator[Row]]] = {"hunt": hunt}
+def searched_bugs() -> list[Bug]:
+    return [bug for bug in shown_bugs()
+            if all(file_of(f"blind/{bug.version}-{it}").exists() for it in CONTESTANTS)]
+
+
+def failing_trials(bug: Bug, contestant: str) -> int:
+    failures = stored(f"blind/{bug.version}-{contestant}")["failures"]
+    return sum(it["trials"] for it in failures if bug.name in it["bugs"])
+
+
+def blind_totals() -> Iterator[Row]:
+    statuses = [it["status"] for it in reports().values()]
+    bugs = searched_bugs()
+    yield ["reports", *reversed(STATUSES), "searched",
+           *(f"found by the {it}" for it in CONTESTANTS)]
+    yield [len(statuses), *map(statuses.count, reversed(STATUSES)), len(bugs),
+           *(sum(failing_trials(bug, it) > 0 for bug in bugs) for it in CONTESTANTS)]
+
+
+def blind() -> Iterator[Row]:
+    yield ["version", "bug", *(f"trials of the {it}" for it in CONTESTANTS)]
+    for bug in searched_bugs():
+        cells = [f"{failing_trials(bug, it) or 'none'} of "
+                 f"{stored(f'blind/{bug.version}-{it}')['trials']:,}" for it in CONTESTANTS]
+        yield [bug.version.replace("-", " "), f"[{bug.about}]({bug.report})", *cells]
+
+
+TABLES: dict[str, Callable[[], Iterator[Row]]] = {
+    "blind-totals": blind_totals, "blind": blind, "hunt": hunt}
+
+
+def file_of(name: str) -> Path:
+    return FOLDER / "results" / f"{name}.json"
 
 
 def stored(name: str) -> Any:
-    return json.loads((FOLDER / "results" / f"{name}.json").read_text(encoding="utf-8"))
+    return json.loads(file_of(name).read_text(encoding="utf-8"))
 
 
 def format_table(rows: Iterator[Row]) -> str:
