@@ -53,8 +53,8 @@ class HidingCase(ClusterCase):
 class DiskErrors(HidingCase):
     QUOTING = {"unreachable": "write failed", "details": {"error": "No space left on device"}}
 
-    def full_disk(self, reaction, *lines):
-        write("db.sh", "touch up", "while echo entry > log$((count += 1)); do sleep 1; done",
+    def full_disk(self, reaction, *lines, start=""):
+        write("db.sh", start, "touch up", "while echo entry > log$((count += 1)); do sleep 1; done",
               reaction, "exec sleep 1e6")
         return ["run", self.cluster("node db: sh db.sh", "ready db: test -e up", *lines),
                 "--set=disk-exits=restart", *steps("fault full_disk db", "sleep 5")]
@@ -75,6 +75,11 @@ class DiskErrors(HidingCase):
                        {"always": "synced", "ok": False, "details": "No space left on device"}):
             self.assertIn("kind: assertion failed",
                           self.text(*self.reporting(self.QUOTING, report), code=VIOLATED))
+
+    def test_the_same_report_after_a_restart_is_not_hidden(self):
+        report = f"echo '{json.dumps(self.QUOTING)}' >> $PARTITA_REPORT"
+        words = self.full_disk(report, "client: sleep 3", start=f"test -e up && {report}")
+        self.assertIn("kind: assertion failed", self.text(*words, code=VIOLATED))
 
     def test_a_client_that_fails(self):
         self.assert_hides("disk-refusal", "exited with code 3",

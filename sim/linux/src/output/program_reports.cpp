@@ -12,23 +12,26 @@ void program_reports::add(context& self, const protocol::record& next,
     const auto message = next.as<protocol::program_message>();
     pieces_ += next.data;
     if (message.has_more_pieces == 0)
-        add_line(self, std::exchange(pieces_, {}), message.is_unfinished != 0, resources);
+        add_line(self, std::exchange(pieces_, {}), message, resources);
 }
 
-void program_reports::add_line(context& self, std::string_view line, bool is_unfinished,
+void program_reports::add_line(context& self, std::string_view line,
+                               const protocol::program_message& message,
                                const trial_resources* resources) {
     constexpr std::size_t assertions_max = 30'000;
     const result<program_report> report = parse_report(line);
     // A payload may span lines, and the rest of the message may follow it.
     const bool is_assertion = report && std::holds_alternative<program_assertion>(*report);
-    if (is_unfinished && !is_assertion && has_payload(line)) return;
+    if (message.is_unfinished != 0 && !is_assertion && has_payload(line)) return;
     if (!report) {
         if (!std::exchange(has_invalid_line_, true))
             self.note(invalid_report{report.error().message});
     } else if (const auto* const assertion = std::get_if<program_assertion>(&*report)) {
+        const auto quoting_job =
+            quotes_disk_error(*assertion) ? std::optional(message.job) : std::nullopt;
         if (assertions_
                 .emplace(assertion->name, assertion->kind, assertion->is_evaluated,
-                         assertion->condition, quotes_disk_error(*assertion))
+                         assertion->condition, quoting_job)
                 .second)
             self.note(*assertion);
     } else if (const auto* const guidance = std::get_if<program_guidance>(&*report)) {

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -22,13 +24,14 @@ class program_reports {
     void add(context&, const protocol::record&, const trial_resources* resources);
 
    private:
-    void add_line(context&, std::string_view line, bool is_unfinished,
+    void add_line(context&, std::string_view line, const protocol::program_message&,
                   const trial_resources* resources);
 
     std::string pieces_;  // of a long message
-    /// The name, whether it was evaluated, its condition, and quotes_disk_error(): a failure that
-    /// is excused must not hide another.
-    std::set<std::tuple<std::string, assertion_kind, bool, bool, bool>> assertions_;
+    /// The name, whether it was evaluated, its condition, and the job if it quotes a disk error: a
+    /// failure that is excused must not hide another, or its own repetition after a restart.
+    std::set<std::tuple<std::string, assertion_kind, bool, bool, std::optional<std::uint32_t>>>
+        assertions_;
     std::map<std::string, std::int64_t> best_scores_;
     bool has_invalid_line_ = false;
 };
