@@ -7,6 +7,7 @@
 #include <engine/replaying/known_bugs.hpp>
 #include <engine/replaying/search_origin.hpp>
 #include <engine/replaying/stored_inputs.hpp>
+#include <engine/replaying/tolerance.hpp>
 #include <partita/trials/explore.hpp>
 #include <partita/trials/neighbourhood.hpp>
 #include <partita/trials/requests.hpp>
@@ -84,8 +85,9 @@ void search_afresh(const stored_schedule& input, const isolation_options& isolat
         return !same_failure(report.violation.value(), finding.violation);
     };
     draws.keeps_going = [&](const schedule& failing, const trial_report&) {
+        tolerating_runner tolerating(trials, app, plan, failing);
         shrink_outcome shrunk =
-            shrink_failure(app, failing, trials,
+            shrink_failure(app, failing, tolerating,
                            {.plan = plan, .fixed_parameters = fixed, .traced = traced_in(trials)})
                 .result;
         if (shrunk.report.verdict != verdict::violated) return true;

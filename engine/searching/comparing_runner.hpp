@@ -3,7 +3,7 @@
 #include <vector>
 
 #include <engine/replaying/base_build.hpp>
-#include <engine/searching/filtering_runner.hpp>
+#include <engine/replaying/filtering_runner.hpp>
 
 namespace partita::engine {
 

@@ -2,7 +2,7 @@
 
 #include <span>
 
-#include <engine/searching/filtering_runner.hpp>
+#include <engine/replaying/filtering_runner.hpp>
 #include <partita/trials/application.hpp>
 #include <partita/trials/assertion_counts.hpp>
 #include <partita/workers/cli_names.hpp>

@@ -8,8 +8,8 @@
 
 #include <utility>
 
-#include <engine/searching/filtering_runner.hpp>
-#include <engine/searching/tolerance.hpp>
+#include <engine/replaying/filtering_runner.hpp>
+#include <engine/replaying/tolerance.hpp>
 #include <partita/trials/delays.hpp>
 #include <partita/trials/reducer.hpp>
 #include <partita/trials/stalls.hpp>

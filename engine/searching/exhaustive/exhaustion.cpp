@@ -4,8 +4,8 @@
 #include <set>
 #include <utility>
 
+#include <engine/replaying/filtering_runner.hpp>
 #include <engine/searching/exhaustive/resumable_runner.hpp>
-#include <engine/searching/filtering_runner.hpp>
 #include <partita/faults/kind.hpp>
 #include <partita/schedules/worklist.hpp>
 #include <partita/text/assert.hpp>

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include <engine/searching/tolerance.hpp>
+#include <engine/replaying/tolerance.hpp>
 #include <partita/trials/cluster_offer.hpp>
 
 #include "recorded_reports.hpp"

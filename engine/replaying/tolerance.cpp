@@ -1,4 +1,4 @@
-#include <engine/searching/tolerance.hpp>
+#include <engine/replaying/tolerance.hpp>
 
 #include <algorithm>
 #include <set>

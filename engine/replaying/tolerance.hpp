@@ -4,7 +4,7 @@
 #include <optional>
 #include <span>
 
-#include <engine/searching/filtering_runner.hpp>
+#include <engine/replaying/filtering_runner.hpp>
 #include <partita/faults/plan.hpp>
 #include <partita/trials/application.hpp>
 
