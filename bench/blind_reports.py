@@ -8,6 +8,7 @@ from typing import Any
 
 FOLDER = Path(__file__).resolve().parent / "blind"
 CONTESTANTS: dict[str, list[str]] = {"search": [], "floor": ["--floor"]}
+SECONDS = 600  # of processor time, for each search
 STATUSES = "shown", "not shown", "not attempted", "out of reach"
 
 
@@ -26,9 +27,12 @@ class Bug:
     log: str | list[str] = ""
     needs: str = ""
 
+    def has_its_needs_in(self, schedule: str) -> bool:
+        return bool(re.search(self.needs, re.sub(r"#(?!\d).*", "", schedule)))
+
     def may_explain(self, violation: dict[str, Any], schedule: str) -> bool:
         text = "{property}: {kind}: {explanation}".format(**violation)
-        return bool(re.search(self.symptom, text) and re.search(self.needs, schedule))
+        return bool(re.search(self.symptom, text)) and self.has_its_needs_in(schedule)
 
     def is_shown_by(self, violation: dict[str, Any], schedule: str, logs: str) -> bool:
         return self.may_explain(violation, schedule) and bool(re.search("".join(self.log), logs))

@@ -36,9 +36,9 @@ def searched_bugs() -> list[Bug]:
             if all(file_of(f"blind/{bug.version}-{it}").exists() for it in CONTESTANTS)]
 
 
-def failing_trials(bug: Bug, contestant: str) -> int:
+def is_found(bug: Bug, contestant: str) -> bool:
     failures = stored(f"blind/{bug.version}-{contestant}")["failures"]
-    return sum(it["trials"] for it in failures if bug.name in it["bugs"])
+    return any(bug.name in it["bugs"] for it in failures)
 
 
 def blind_totals() -> Iterator[Row]:
@@ -47,14 +47,15 @@ def blind_totals() -> Iterator[Row]:
     yield ["reports", *reversed(STATUSES), "searched",
            *(f"found by the {it}" for it in CONTESTANTS)]
     yield [len(statuses), *map(statuses.count, reversed(STATUSES)), len(bugs),
-           *(sum(failing_trials(bug, it) > 0 for bug in bugs) for it in CONTESTANTS)]
+           *(sum(is_found(bug, it) for bug in bugs) for it in CONTESTANTS)]
 
 
 def blind() -> Iterator[Row]:
-    yield ["version", "bug", *(f"trials of the {it}" for it in CONTESTANTS)]
+    yield ["version", "bug", *(each for it in CONTESTANTS for each in (it, "its trials"))]
     for bug in searched_bugs():
-        cells = [f"{failing_trials(bug, it) or 'none'} of "
-                 f"{stored(f'blind/{bug.version}-{it}')['trials']:,}" for it in CONTESTANTS]
+        cells = [each for it in CONTESTANTS
+                 for each in ("found" if is_found(bug, it) else "",
+                              stored(f"blind/{bug.version}-{it}")["trials"])]
         yield [bug.version.replace("-", " "), f"[{bug.about}]({bug.report})", *cells]
 
 

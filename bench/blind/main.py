@@ -9,6 +9,7 @@ import argparse
 import json
 import os
 import re
+import shlex
 import shutil
 import subprocess
 import sys
@@ -17,13 +18,14 @@ from typing import Any
 
 sys.path.insert(1, str(Path(__file__).resolve().parents[1]))
 
-from blind_reports import CONTESTANTS, FOLDER, Bug, shown_bugs  # noqa: E402
+from blind_reports import CONTESTANTS, FOLDER, SECONDS, Bug, shown_bugs  # noqa: E402
 from long_search import result_of, search, store  # noqa: E402
 from machine import ROOT  # noqa: E402
 from searching import executable, positive  # noqa: E402
 
 PACKAGES = "curl default-jre-headless python3-kazoo python3-psycopg2 python3-redis"
 WATCHDOG = "--watchdog=120s"  # One event can include the start of a JVM.
+VERDICT_CODES = 0, 1, 4  # holds, violated, inconclusive
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -36,7 +38,7 @@ def parse_arguments() -> argparse.Namespace:
         help="where bench/blind/install has put the servers")
     add("--witnesses", action="store_true", help="run the written schedules and controls instead")
     add("--only", choices=CONTESTANTS, help="leave the other one out")
-    add("--seconds", type=positive, default=600, help="the processor time of each search")
+    add("--seconds", type=positive, default=SECONDS, help="the processor time of each search")
     add("--results", type=Path, default=ROOT / "bench/results/blind")
     add("--corpora", type=Path, default=ROOT / "build/blind")
     add("--packages", action="store_true", help="print the Debian packages that they need instead")
@@ -59,7 +61,7 @@ class Version:
 
     def __init__(self, name: str, file: Path, arguments: argparse.Namespace) -> None:
         prefix = arguments.versions.resolve() / name
-        if not prefix.is_dir():
+        if not any(prefix.glob("*/*")):  # Otherwise the computer's own version would run.
             print(f"tools/bench blind: {prefix} is missing; run bench/blind/install",
                   file=sys.stderr)
             sys.exit(2)
@@ -69,8 +71,15 @@ class Version:
         self.parameters = [f"PREFIX={prefix}"] if has_prefix else []
 
     def output_of(self, *words: str) -> str:
-        return subprocess.run([self.program, *words], cwd=self.file.parent, env=self.environment,
-                              stdout=subprocess.PIPE, text=True, errors="replace").stdout
+        """Exits if the command breaks off, because a part of a log could match wrongly."""
+        run = subprocess.run([self.program, *words], cwd=self.file.parent, env=self.environment,
+                             stdout=subprocess.PIPE, text=True, errors="replace")
+        if run.returncode not in VERDICT_CODES or not run.stdout:
+            print(f"tools/bench blind: partita {shlex.join(words)} has printed "
+                  f"{len(run.stdout)} characters, and exited with {run.returncode}",
+                  file=sys.stderr)
+            sys.exit(2)
+        return run.stdout
 
     def output_for(self, schedule: str, command: str, *options: str) -> str:
         app = " ".join(["app processes", *self.parameters])
@@ -86,8 +95,11 @@ def witness_problem(bug: Bug, arguments: argparse.Namespace) -> str | None:
     result = json.loads(affected.output_for(schedule, "run", "--json"))
     if result["verdict"] != "violated":
         return f"{bug.version} is not violated"
-    if not bug.is_shown_by(result["violation"], schedule, affected.output_for(schedule, "logs")):
-        return f"{bug.version} has another failure"
+    logs = affected.output_for(schedule, "logs")
+    names = [it.name for it in shown_bugs()
+             if it.version == bug.version and it.is_shown_by(result["violation"], schedule, logs)]
+    if names != [bug.name]:
+        return f"the failure of {bug.version} matches {' and '.join(names) or 'no bug'}"
     control = json.loads(fixed.output_for(schedule, "run", "--json"))
     return None if control["verdict"] == "holds" else f"{bug.fixed} does not hold"
 
@@ -104,7 +116,7 @@ def measure(bugs: list[Bug], contestant: str, arguments: argparse.Namespace) -> 
     result = result_of(arguments.program, report)
     for stored, failure in zip(result["failures"], report.get("bugs", [])):
         words = failure["id"], f"--corpus={corpus}"
-        schedule = re.sub(r"(?m)^#.*\n", "", version.output_of("corpus", "show", *words))
+        schedule = version.output_of("corpus", "show", *words)
         logs = ""
         if any(it.may_explain(failure["violation"], schedule) for it in bugs):
             logs = version.output_of("logs", *words, WATCHDOG)  # This can take minutes.

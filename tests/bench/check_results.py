@@ -26,6 +26,12 @@ class Stored(unittest.TestCase):
         self.assertEqual(tables.with_tables(page),
                          page.replace("| old |\n| 1 |\n", tables.format_table(tables.hunt())))
 
+    def test_each_blind_search_has_had_its_time(self):
+        for bug in tables.searched_bugs():
+            for contestant in blind_reports.CONTESTANTS:
+                result = tables.stored(f"blind/{bug.version}-{contestant}")
+                self.assertGreaterEqual(result["processor_seconds"], blind_reports.SECONDS, bug)
+
     def test_each_failure_of_the_hunt_has_one_cause(self):
         for name, system in hunt.SYSTEMS.items():
             causes = system.get("cause", [])
@@ -44,7 +50,7 @@ class Reports(unittest.TestCase):
             file = ROOT / "examples/servers" / bug.file
             self.assertTrue(file.exists(), file)
             self.assertIn(f" cluster={file.name}", schedules[bug.name])
-            self.assertRegex(schedules[bug.name], bug.needs or ".")
+            self.assertTrue(bug.has_its_needs_in(schedules[bug.name]), bug.name)
 
     def test_the_bugs_of_one_version_have_one_file(self):
         pairs = {(it.version, it.file) for it in blind_reports.shown_bugs()}
@@ -56,7 +62,7 @@ class Reports(unittest.TestCase):
         crash = {"property": "exits", "kind": "server exited", "explanation": "by SIGSEGV"}
         self.assertTrue(bug.is_shown_by(crash, "fault kill db", "db | no key"))
         self.assertFalse(bug.is_shown_by(crash | {"explanation": "1"}, "fault kill db", "no key"))
-        self.assertFalse(bug.is_shown_by(crash, "fault pause db", "no key"))
+        self.assertFalse(bug.is_shown_by(crash, "# no kill\nfault pause db", "no key"))
         self.assertFalse(bug.is_shown_by(crash, "fault kill db", "no term"))
 
 
@@ -75,8 +81,9 @@ class Hunt(Case):
         command = [sys.executable, "-B", blind_reports.FOLDER / "main.py", "ovsdb-3.1.0",
                    "--seconds=1", "--program", PARTITA, "--versions=.", "--results=results",
                    "--corpora=corpora"]
+        os.makedirs("ovsdb-3.1.0/bin")
         self.assertEqual(subprocess.run(command, stderr=subprocess.DEVNULL).returncode, 2)
-        pathlib.Path("ovsdb-3.1.0").mkdir()  # Without its own programs, those of Debian run.
+        os.symlink("/usr/sbin/ovsdb-server", "ovsdb-3.1.0/bin/ovsdb-server")
         self.assertRegex(subprocess.check_output(command, text=True),
                          r"search: \d+ trials; . of 1 bugs.*\n.*floor: \d+ trials")
         self.assertCountEqual(os.listdir("results"),
