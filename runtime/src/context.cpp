@@ -242,6 +242,7 @@ void context_access::set_origin(context& self, actor_id sender, const partita::c
     self.cell_->caller = caller;
 }
 partita::node& context_access::node_of(context& self) { return *self.home_; }
+event_id context_access::current_event(const context& self) { return self.home_->current_event; }
 
 }  // namespace detail
 }  // namespace partita

@@ -252,6 +252,17 @@ class Membership(OperatorCase):
                         "fault crash b", "fault restart b", "wait 1s"),
             ["version 3 at 10.0.0.6 has 1", "version 3 at 10.0.0.6 has 1 3"])
 
+    def test_the_last_packets_of_a_replaced_node_come_from_its_old_address(self):
+        write("server.py", "import socket, time", "server = socket.create_server(('', 7))",
+              "peer = server.accept()", "time.sleep(9999)")
+        write("client.py", "import socket, time", "time.sleep(1)",
+              "peer = socket.create_connection(('b', 7))",
+              "print('end', peer.recv(1), flush=True)", "time.sleep(9999)")
+        file = self.cluster("node a: python3 -S client.py", "node b: python3 -S server.py",
+                            "replace: b")
+        schedule = self.schedule(f"{file} latency=500ms", "wait 4s", "replace b", "wait 1s")
+        self.assertIn("| end b''", self.partita("logs", schedule))
+
     def test_the_commands_run_in_order_and_are_repeated_with_each_server(self):
         hooks = [f"{it}: sh -c 'echo version {it} ${{node}} ${{address}}; test ${{server}} = c'"
                  for it in ("post-join", "pre-join", "post-leave", "pre-leave")]

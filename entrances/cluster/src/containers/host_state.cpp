@@ -3,14 +3,15 @@
 #include <algorithm>
 #include <chrono>
 
+#include <partita/runtime/context_access.hpp>
 #include <partita/text/hash.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/supervision.hpp>
 
 namespace partita::detail {
 
-bool host_state::move(node_id id, const std::string& new_alias) {
-    if (!move_host(hosts, id)) return false;
+bool host_state::move(context& self, node_id id, const std::string& new_alias) {
+    if (!move_host(hosts, id, context_access::current_event(self))) return false;
     if (!new_alias.empty()) hosts.back().aliases.push_back(new_alias);
     for (const auto& [other, learn] : listeners) {
         if (other != id) learn();
@@ -18,14 +19,14 @@ bool host_state::move(node_id id, const std::string& new_alias) {
     return true;
 }
 
-void host_state::rename(const cluster_host& host) {
+void host_state::rename(context& self, const cluster_host& host) {
     // Docker names a container's machine after the beginning of its id.
     constexpr std::size_t id_digits = 12;
     container_state& state = containers[host.address.node];
     const std::uint64_t id = mix_bits(name_hash(host.address.name) + ++state.recreations);
     if (host.program.container.value().host_name.empty())
         state.host_name = to_hex(id).substr(0, id_digits);
-    if (host.gets_new_addresses) move(host.address.node, state.host_name);
+    if (host.gets_new_addresses) move(self, host.address.node, state.host_name);
 }
 
 void prepare_host(const cluster_layout& cluster, supervised_resources& shared) {

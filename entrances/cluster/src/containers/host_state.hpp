@@ -29,9 +29,9 @@ struct host_state {
     std::map<node_id, container_state> containers{};
 
     /// Gives the node a new address, and tells the others. Returns false if none is free.
-    bool move(node_id, const std::string& new_alias = {});
+    bool move(context&, node_id, const std::string& new_alias = {});
     /// Gives the container the host name and the address of a new one, unless the file fixes them.
-    void rename(const cluster_host&);
+    void rename(context&, const cluster_host&);
 };
 
 /// Sets supervised_resources::host if the cluster needs it. Call before each machine starts.

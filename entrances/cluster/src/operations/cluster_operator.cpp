@@ -213,7 +213,7 @@ void cluster_operator::replace(const cluster_host& host) {
     // Packets of the old machine must not seem to come from the new address.
     order_until_done(host.address.node, machine_order::empty_disk);
     // obstacle_to() has seen a free address. If a new container has taken it, the old one stays.
-    (void)shared_.host->move(host.address.node);
+    (void)shared_.host->move(self_, host.address.node);
     if (!host.plan.replacement.empty()) {
         machine(host).command = host.plan.replacement;
         machine(host).is_upgraded = machine(host).is_upgraded && host.plan.upgrade_image;

@@ -61,7 +61,6 @@ void operated_actor::on_host_event(host_event event) {
 }
 
 bool operated_actor::defers_restart(context& self) {
-    // The last packets of the old container must arrive from the old address.
     constexpr std::chrono::milliseconds creation_time(100);
     if (!shared_.host || !shared_.host->containers.at(self.node()).is_due_for_recreation)
         return false;
@@ -72,7 +71,7 @@ bool operated_actor::defers_restart(context& self) {
 void operated_actor::recreate(context& self) {
     if (!std::exchange(shared_.host->containers.at(self.node()).is_due_for_recreation, false))
         return;
-    shared_.host->rename(host_);
+    shared_.host->rename(self, host_);
     renew(self, true);
     on_new_container(self);
 }

@@ -24,6 +24,8 @@ struct context_access {
     /// Sets the values of sender() and caller().
     static void set_origin(context&, actor_id sender, const partita::caller&);
     [[nodiscard]] static partita::node& node_of(context&);
+    /// The event that is being handled. Those that it causes have higher numbers.
+    [[nodiscard]] static event_id current_event(const context&);
 };
 
 /// "linked: REASON", with one prefix however long the chain.

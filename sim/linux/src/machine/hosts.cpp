@@ -45,7 +45,7 @@ std::string host_records(const std::vector<network_host>& hosts, node_id self, s
 
 }  // namespace detail
 
-bool move_host(std::vector<network_host>& hosts, node_id node) {
+bool move_host(std::vector<network_host>& hosts, node_id node, event_id now) {
     constexpr std::uint32_t host_bits = 0xff;
     const auto old = std::ranges::find(hosts, node, &network_host::node);
     PARTITA_ASSERT(old != hosts.end() && old->may_move);
@@ -58,7 +58,8 @@ bool move_host(std::vector<network_host>& hosts, node_id node) {
     if ((address & host_bits) == host_bits || hosts.size() + 1 >= host_bits) return false;
     network_host moved = *old;
     moved.address = address;
-    old->node = {};
+    old->former_node = std::exchange(old->node, {});
+    old->moved_at = now;
     hosts.push_back(std::move(moved));
     return true;
 }

@@ -110,6 +110,15 @@ std::uint16_t program_network::host_of(node_id node) const {
     return static_cast<std::uint16_t>(it == hosts_.end() ? 0 : it - hosts_.begin() + 1);
 }
 
+/// The host that the packet's node had when it sent the packet.
+std::uint16_t program_network::sender_of(const envelope& message) const {
+    const auto it = std::ranges::find_if(hosts_, [&](const network_host& each) {
+        return each.node == message.source.node ||
+               (each.former_node == message.source.node && message.cause < each.moved_at);
+    });
+    return static_cast<std::uint16_t>(it == hosts_.end() ? 0 : it - hosts_.begin() + 1);
+}
+
 // ---- records from the guest kernel ----
 
 /// The guest kernel may name a connection whose end it has not yet been notified of.
@@ -229,7 +238,7 @@ handling program_network::receive(context& self, const envelope& message) {
     const bool is_datagram = has_wire_type<wire::udp>(message);
     if (!kind && !is_datagram && !has_wire_type<wire::udp_refused>(message))
         return handling::not_accepted;
-    const std::uint16_t host = host_of(message.source.node);
+    const std::uint16_t host = sender_of(message);
     if (host == 0) return handling::not_accepted;
     begin(self);
     std::optional<wire::fields> content = intact_fields(message);
@@ -485,7 +494,7 @@ auto program_network::inspect(const envelope& message) const -> std::optional<ro
     if (!content) return std::nullopt;
     const bool is_own = message.source.node == node_;
     route key =
-        arrival_route(host_of((is_own ? message.destination : message.source).node), *content);
+        arrival_route(is_own ? host_of(message.destination.node) : sender_of(message), *content);
     if (is_own) std::swap(key.port, key.peer_port);
     const auto it = endpoints_.find(key);
     if (it == endpoints_.end()) return std::nullopt;

@@ -28,11 +28,14 @@ struct network_host {
     bool may_move = false;               ///< see move_host()
     /// Only the resolver knows these, and only with program::has_docker_rules.
     std::vector<std::string> docker_names{};
+    node_id former_node{};  ///< has had this address until the event `moved_at`
+    event_id moved_at{};
 };
 
 /// Gives the node's host a new address: appends a copy of it, and leaves the old one without a
-/// node, so that packets to it are lost. Returns false if the subnet or the list is full.
-[[nodiscard]] bool move_host(std::vector<network_host>&, node_id);
+/// node, so that packets to it are lost. Those that were sent before the event `now` still come
+/// from the old address. Returns false if the subnet or the list is full.
+[[nodiscard]] bool move_host(std::vector<network_host>&, node_id, event_id now = {});
 /// `10.0.0.3`. Requires: a host has the node.
 [[nodiscard]] std::string address_text(const std::vector<network_host>&, node_id);
 
