@@ -3,9 +3,9 @@
 # members.sh transfer SERVER: asks SERVER, if it leads, to let another member lead.
 set -e
 export ETCDCTL_ENDPOINTS="$2:2379"
-members=$(etcdctl member list)
-# The list may be stale on a server that is cut off, and then this read fails.
+# The list may be stale on a server that is behind. This read waits until it has caught up.
 etcdctl get none
+members=$(etcdctl member list)
 case $1 in
 add) echo "$members" | grep "//$3:2380" || etcdctl member add "$3" --peer-urls "http://$3:2380" ;;
 remove)
