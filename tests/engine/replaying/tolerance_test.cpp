@@ -3,7 +3,7 @@
 #include <engine/replaying/tolerance.hpp>
 #include <partita/trials/cluster_offer.hpp>
 
-#include "recorded_reports.hpp"
+#include "../searching/recorded_reports.hpp"
 
 namespace partita::engine::tolerance_test {
 
