@@ -263,6 +263,14 @@ class Membership(OperatorCase):
         schedule = self.schedule(f"{file} latency=500ms", "wait 4s", "replace b", "wait 1s")
         self.assertIn("| end b''", self.partita("logs", schedule))
 
+    def test_a_packet_on_its_way_to_the_old_address_is_lost(self):
+        write("server.py", "import socket", "link = socket.socket(2, 2)", "link.bind(('', 7))",
+              "while True: print('got', link.recv(9).decode(), flush=True)")
+        sender = "bash -c 'for it in 1 2 3; do printf $it >/dev/udp/b/7; sleep 2; done; sleep 9999'"
+        file = self.cluster(f"node a: {sender}", "node b: python3 -S server.py", "replace: b")
+        schedule = self.schedule(f"{file} latency=1s", "wait 2500ms", "replace b", "wait 4s")
+        self.assertEqual(re.findall(r"\| got (\d)", self.partita("logs", schedule)), ["1", "3"])
+
     def test_the_commands_run_in_order_and_are_repeated_with_each_server(self):
         hooks = [f"{it}: sh -c 'echo version {it} ${{node}} ${{address}}; test ${{server}} = c'"
                  for it in ("post-join", "pre-join", "post-leave", "pre-leave")]

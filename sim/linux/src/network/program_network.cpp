@@ -110,11 +110,10 @@ std::uint16_t program_network::host_of(node_id node) const {
     return static_cast<std::uint16_t>(it == hosts_.end() ? 0 : it - hosts_.begin() + 1);
 }
 
-/// The host that the packet's node had when it sent the packet.
-std::uint16_t program_network::sender_of(const envelope& message) const {
+/// The host that the node had when the packet was sent.
+std::uint16_t program_network::host_of(node_id node, const envelope& packet) const {
     const auto it = std::ranges::find_if(hosts_, [&](const network_host& each) {
-        return each.node == message.source.node ||
-               (each.former_node == message.source.node && message.cause < each.moved_at);
+        return each.node == node || (each.former_node == node && packet.cause < each.moved_at);
     });
     return static_cast<std::uint16_t>(it == hosts_.end() ? 0 : it - hosts_.begin() + 1);
 }
@@ -238,9 +237,11 @@ handling program_network::receive(context& self, const envelope& message) {
     const bool is_datagram = has_wire_type<wire::udp>(message);
     if (!kind && !is_datagram && !has_wire_type<wire::udp_refused>(message))
         return handling::not_accepted;
-    const std::uint16_t host = sender_of(message);
+    const std::uint16_t host = host_of(message.source.node, message);
     if (host == 0) return handling::not_accepted;
     begin(self);
+    const bool is_for_old_address = host_of(node_, message) != host_of(node_);
+    if (is_for_old_address) return handling::handled;
     std::optional<wire::fields> content = intact_fields(message);
     if (!content) return handling::handled;
     const route key = arrival_route(host, *content);
@@ -493,8 +494,9 @@ auto program_network::inspect(const envelope& message) const -> std::optional<ro
     std::optional<wire::fields> content = intact_fields(message);
     if (!content) return std::nullopt;
     const bool is_own = message.source.node == node_;
-    route key =
-        arrival_route(is_own ? host_of(message.destination.node) : sender_of(message), *content);
+    route key = arrival_route(
+        is_own ? host_of(message.destination.node) : host_of(message.source.node, message),
+        *content);
     if (is_own) std::swap(key.port, key.peer_port);
     const auto it = endpoints_.find(key);
     if (it == endpoints_.end()) return std::nullopt;

@@ -95,7 +95,7 @@ class program_network {
     void begin(context&);
     [[nodiscard]] bool is_killed() const { return is_killed_ && is_killed_(); }
     [[nodiscard]] std::uint16_t host_of(node_id) const;
-    [[nodiscard]] std::uint16_t sender_of(const envelope&) const;
+    [[nodiscard]] std::uint16_t host_of(node_id, const envelope& packet) const;
     [[nodiscard]] std::optional<routed_packet> inspect(const envelope&) const;
 
     void connect(context&, const protocol::tcp_connect&);
