@@ -61,6 +61,7 @@ void operated_actor::on_host_event(host_event event) {
 }
 
 bool operated_actor::defers_restart(context& self) {
+    // The times in written schedules depend on this.
     constexpr std::chrono::milliseconds creation_time(100);
     if (!shared_.host || !shared_.host->containers.at(self.node()).is_due_for_recreation)
         return false;
