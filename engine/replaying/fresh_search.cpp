@@ -84,8 +84,8 @@ void search_afresh(const stored_schedule& input, const isolation_options& isolat
     draws.is_known = [&](const schedule&, const trial_report& report) {
         return !same_failure(report.violation.value(), finding.violation);
     };
-    draws.keeps_going = [&](const schedule& failing, const trial_report&) {
-        tolerating_runner tolerating(trials, app, plan, failing);
+    draws.keeps_going = [&](const schedule& failing, const trial_report& report) {
+        tolerating_runner tolerating(trials, app, plan, failing, report);
         shrink_outcome shrunk =
             shrink_failure(app, failing, tolerating,
                            {.plan = plan, .fixed_parameters = fixed, .traced = traced_in(trials)})

@@ -1,6 +1,7 @@
 #include <engine/replaying/tolerance.hpp>
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <variant>
 #include <vector>
@@ -13,12 +14,60 @@
 namespace partita::engine {
 namespace {
 
-/// Follows the steps of a schedule.
+/// A deviation that has made nodes faulty.
+struct site_fault {
+    fault_kind kind{};
+    std::vector<node_id> nodes;
+    duration end = duration::max();  ///< unless a step ends it earlier
+};
+
+/// By the time at which they began.
+std::multimap<duration, site_fault> site_faults_of(const schedule& input,
+                                                   const trial_report& report) {
+    const std::vector<duration>& times = report.tally.timeline.deviation_times;
+    const std::size_t count = std::min({input.deviations.size(), report.met.size(), times.size()});
+    std::multimap<duration, site_fault> all;
+    for (std::size_t index = 0; index < count; ++index) {
+        const deviation& line = input.deviations[index];
+        const result<site_action> action = parse_action(line);
+        if (!report.met[index] || !action || !action->form->at_node() ||
+            !row_of(action->kind).makes_faulty)
+            continue;
+        site_fault fault{action->kind, {node_id(line.site.parts().node())}};
+        for (const auto& group : action->arguments.groups)
+            fault.nodes.insert(fault.nodes.end(), group.begin(), group.end());
+        if (action->arguments.time > duration{0} || line.action == "restart")
+            fault.end = later(time_point(times[index]), action->arguments.time).time_since_epoch();
+        all.emplace(times[index], std::move(fault));
+    }
+    return all;
+}
+
+bool awaits_servers(const step& each) {
+    const auto* const request = std::get_if<command>(&each);
+    return request != nullptr &&
+           (request->name == detail::ready_step_name || request->name == detail::verify_command ||
+            request->name == detail::reads_command);
+}
+
+/// Follows the faults of a trial in their order.
 class faulty_nodes {
    public:
-    explicit faulty_nodes(const application& app) : app_(app) {}
+    faulty_nodes(const application& app, std::multimap<duration, site_fault> at_sites)
+        : app_(app), coming_(std::move(at_sites)) {}
 
+    /// Begins and ends the faults at sites until then.
+    void advance_to(duration time) {
+        while (!coming_.empty() && coming_.begin()->first < time) {
+            auto next = coming_.extract(coming_.begin());
+            expire(next.key());
+            at_sites_.push_back(std::move(next.mapped()));
+            count();
+        }
+        expire(time);
+    }
     void take(const step& each) {
+        if (awaits_servers(each) && open_.empty() && at_sites_.empty()) unready_.clear();
         if (const auto* const fault = std::get_if<fault_step>(&each)) take(*fault);
         if (const auto* const request = std::get_if<command>(&each)) take(*request);
         if (std::holds_alternative<await_step>(each)) changing_.clear();
@@ -26,12 +75,24 @@ class faulty_nodes {
     [[nodiscard]] fault_overlap largest() const { return largest_; }
 
    private:
+    void expire(duration time) {
+        std::erase_if(at_sites_, [&](const site_fault& it) { return it.end <= time; });
+    }
     void take(const fault_step& words) {
         const result<read_fault> fault = parse_fault(app_, words);
         if (!fault) return;
+        const auto is_lifted = [&](fault_kind kind) {
+            return words.name == "resolve_all" ||
+                   (words.name == "heal" && kind == fault_kind::partition);
+        };
         std::erase_if(open_, [&](const read_fault& it) {
-            return words.name == "resolve_all" || it.ending().words == words ||
-                   (words.name == "heal" && it.kind == fault_kind::partition);
+            return is_lifted(it.kind) || it.ending().words == words;
+        });
+        std::erase_if(at_sites_, [&](const site_fault& it) {
+            const bool ends_its_like =
+                fault->ends && row_of(fault->kind).impact == row_of(it.kind).impact &&
+                row_of(fault->kind).makes_faulty && it.nodes.front() == fault->arguments.node;
+            return is_lifted(it.kind) || ends_its_like;
         });
         if (fault->ends || words.name == "resolve_all" || words.name == "heal" ||
             !row_of(fault->kind).makes_faulty)
@@ -40,10 +101,6 @@ class faulty_nodes {
         count();
     }
     void take(const command& request) {
-        const bool awaits_servers = request.name == detail::ready_step_name ||
-                                    request.name == detail::verify_command ||
-                                    request.name == detail::reads_command;
-        if (awaits_servers && open_.empty()) unready_.clear();
         if (!app_.cluster_offer || !app_.cluster_offer->changed_node) return;
         const std::optional<node_id> node = app_.cluster_offer->changed_node(request);
         if (!node) return;
@@ -52,50 +109,78 @@ class faulty_nodes {
         if (!request.background) changing_.clear();
     }
     void count() {
-        std::set<node_id> lasting = changing_;
+        std::set<node_id> lasting;
         for (const read_fault& each : open_) {
-            for (const node_id node : each.faulty()) {
-                lasting.insert(node);
-                unready_.insert(node);
-            }
+            for (const node_id node : each.faulty()) lasting.insert(node);
         }
+        for (const site_fault& each : at_sites_)
+            lasting.insert(each.nodes.begin(), each.nodes.end());
+        unready_.insert(lasting.begin(), lasting.end());
         // A change ends only when its node is ready.
         std::set<node_id> unready = unready_;
         unready.insert(changing_.begin(), changing_.end());
+        lasting.insert(changing_.begin(), changing_.end());
         largest_.lasting = std::max(largest_.lasting, lasting.size());
         largest_.unready = std::max(largest_.unready, unready.size());
     }
 
     const application& app_;
+    std::multimap<duration, site_fault> coming_;
+    std::vector<site_fault> at_sites_;
     std::vector<read_fault> open_;
     std::set<node_id> changing_;
     std::set<node_id> unready_;
     fault_overlap largest_;
 };
 
+fault_overlap at_least(std::size_t tolerance, fault_overlap own) {
+    return {std::max(own.lasting, tolerance), std::max(own.unready, tolerance)};
+}
+
+bool is_within(fault_overlap limit, fault_overlap it) {
+    return it.lasting <= limit.lasting && it.unready <= limit.unready;
+}
+
 }  // namespace
 
 fault_overlap overlap_of(const application& app, const schedule& input) {
-    faulty_nodes nodes(app);
-    for (const step& each : input.steps) nodes.take(each);
+    return overlap_of(app, input, {});
+}
+
+fault_overlap overlap_of(const application& app, const schedule& input,
+                         const trial_report& report) {
+    const std::vector<duration>& times = report.tally.timeline.step_times;
+    // A step that the trial has not reached follows all that it has met.
+    const duration end = report.virtual_time + duration{1};
+    const auto begin_of = [&](std::size_t index) {
+        return index < times.size() ? times[index] : end;
+    };
+    faulty_nodes nodes(app, site_faults_of(input, report));
+    for (std::size_t index = 0; index < input.steps.size(); ++index) {
+        // The servers are ready at the end of the step that waits for them.
+        nodes.advance_to(begin_of(index + (awaits_servers(input.steps[index]) ? 1 : 0)));
+        nodes.take(input.steps[index]);
+    }
+    nodes.advance_to(end);
     return nodes.largest();
 }
 
 tolerating_runner::tolerating_runner(runner& next, const application& app,
-                                     const std::optional<fault_plan>& plan, const schedule& failing)
+                                     const std::optional<fault_plan>& plan, const schedule& failing,
+                                     const trial_report& report)
     : filtering_runner(next), app_(app) {
     if (!plan || plan->allows_full_stop || !app.file) return;
-    const fault_overlap own = overlap_of(app, failing);
-    const std::size_t tolerance = plan->tolerance;
-    overlap_max_ = {std::max(own.lasting, tolerance), std::max(own.unready, tolerance)};
+    limits_ = {at_least(plan->tolerance, overlap_of(app, failing)),
+               at_least(plan->tolerance, overlap_of(app, failing, report))};
 }
 
 runner::sink tolerating_runner::filtered(std::span<const trial_request> requests,
                                          const sink& callback) {
     return [this, requests, &callback](std::size_t index, const trial_report& report) {
-        if (!overlap_max_ || report.verdict == verdict::holds) return callback(index, report);
-        const fault_overlap overlap = overlap_of(app_, *requests[index].base);
-        if (overlap.lasting <= overlap_max_->lasting && overlap.unready <= overlap_max_->unready)
+        if (!limits_ || report.verdict == verdict::holds) return callback(index, report);
+        const schedule& input = *requests[index].base;
+        if (is_within(limits_->of_steps, overlap_of(app_, input)) &&
+            is_within(limits_->of_all, overlap_of(app_, input, report)))
             return callback(index, report);
         callback(index, without_failure(report));
     };

@@ -13,8 +13,7 @@
 /// fails in the same way.
 namespace partita::engine {
 
-/// The largest numbers of nodes that the steps of a schedule make faulty together. A deviation
-/// does not count, because only its trial knows its time.
+/// The largest numbers of nodes that a schedule makes faulty together.
 struct fault_overlap {
     std::size_t lasting = 0;  ///< the nodes whose fault or change has not ended
     std::size_t unready = 0;  ///< also those for which no later step has waited
@@ -22,7 +21,10 @@ struct fault_overlap {
     bool operator==(const fault_overlap&) const = default;
 };
 
+/// Of the steps alone.
 [[nodiscard]] fault_overlap overlap_of(const application&, const schedule&);
+/// Also of the deviations that its trial has met. Only a report with wanted::sites has their times.
+[[nodiscard]] fault_overlap overlap_of(const application&, const schedule&, const trial_report&);
 
 /// Reports that a trial of a cluster holds if it has more faulty nodes than both the plan and the
 /// schedule `failing`. A plan that allows a full stop has no such limit.
@@ -30,13 +32,19 @@ class tolerating_runner final : public filtering_runner {
    public:
     /// `next` and the application must outlive this.
     tolerating_runner(runner& next, const application&, const std::optional<fault_plan>&,
-                      const schedule& failing);
+                      const schedule& failing, const trial_report&);
 
    private:
     sink filtered(std::span<const trial_request>, const sink& callback) override;
 
+    /// A failure that needs more faulty nodes at sites does not need more by steps.
+    struct limits {
+        fault_overlap of_steps;
+        fault_overlap of_all;
+    };
+
     const application& app_;
-    std::optional<fault_overlap> overlap_max_;
+    std::optional<limits> limits_;
 };
 
 }  // namespace partita::engine

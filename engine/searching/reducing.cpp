@@ -176,7 +176,8 @@ constexpr std::array reduction_passes{sync_first_files, shrink_or_confirm, keep_
 
 reduced_failure run_passes(const application& app, shrink_outcome failure, runner& trials,
                            const delay_screen& delays, const reduction_options& options) {
-    tolerating_runner tolerating(trials, app, options.shrink.plan, failure.smallest);
+    tolerating_runner tolerating(trials, app, options.shrink.plan, failure.smallest,
+                                 failure.report);
     reduction state{.app = app,
                     .trials = tolerating,
                     .delays = delays,

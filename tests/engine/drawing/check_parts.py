@@ -1,5 +1,6 @@
 """The parts of the random search, and the lines of a file that widen it."""
 import json
+import os
 import pathlib
 import re
 import unittest
@@ -332,6 +333,27 @@ class Tolerance(PartCase):
         steps = self.report("corpus", "show", found)["schedule"]["steps"]
         names = [(it.get("fault") or it.get("command") or {}).get("name") for it in steps]
         self.assertRegex(" ".join(filter(None, names)), "^kill (restart|resolve_all) ready kill$")
+
+    def test_a_shrink_keeps_faults_at_sites_apart_so_that_a_fix_passes(self):
+        # The bug needs two nodes that have restarted. The fix fails only if two are down together.
+        write("judge.py", "import os, select, socket", "server = socket.create_server(('', 7))",
+              "links, down, back = {}, set(), set()",
+              "while ready := select.select([server, *links], [], [], 12)[0]:",
+              "    for link in ready:",
+              "        if link is server:",
+              "            link, (name, _) = server.accept(); links[link] = name",
+              "            back |= down & {name}; down -= {name}",
+              "        else: down.add(links.pop(link)); link.close()",
+              "        if len(back if os.path.exists('bug') else down) > 1: print('BAD', flush=1)")
+        write("node.sh", "until exec 3<>/dev/tcp/c/7; do sleep 0.1; done", "exec sleep 1000")
+        file = self.cluster(*(f"node {it}: bash node.sh" for it in "abd"),
+                            *(f"ready {it}: sleep 1" for it in "abd"), "forbid: BAD",
+                            "client c: /usr/bin/python3 -S judge.py", "faults: kill, at most 1")
+        for seed in 1, 5:
+            write("bug", "")
+            self.partita("explore", file, f"--seed={seed}", f"--corpus={seed}.db", code=1)
+            os.remove("bug")
+            self.partita("regress", f"--corpus={seed}.db", "--neighbours=5")
 
 
 class SetUps(PartCase):

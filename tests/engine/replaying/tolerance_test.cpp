@@ -47,13 +47,62 @@ TEST(overlap_of, a_change_counts_until_it_is_awaited) {
     EXPECT_EQ(overlap("replace n1\nfault kill n2"), std::pair(1, 1));
 }
 
+/// A failing trial that has met each deviation. The times are in seconds.
+trial_report timed(const std::vector<int>& step_times, const std::vector<int>& deviation_times) {
+    trial_report report = test::failure_of("exits");
+    trial_timeline& timeline = report.tally.timeline;
+    for (const int each : step_times) timeline.step_times.emplace_back(std::chrono::seconds(each));
+    for (const int each : deviation_times)
+        timeline.deviation_times.emplace_back(std::chrono::seconds(each));
+    report.met.assign(deviation_times.size(), true);
+    report.virtual_time = std::chrono::minutes(1);
+    return report;
+}
+
+std::pair<int, int> overlap(const std::string& lines, const trial_report& report) {
+    const fault_overlap result = overlap_of(cluster(), steps(lines), report);
+    return {result.lasting, result.unready};
+}
+
+const std::string two_kills = "kill n1 at write log #1 for 2s\nkill n2 at write log #1 for 2s\n";
+
+TEST(overlap_of, a_fault_at_a_site_counts_from_the_time_at_which_it_was_met) {
+    EXPECT_EQ(overlap(two_kills, timed({0}, {1, 2})), std::pair(2, 2));
+    EXPECT_EQ(overlap(two_kills, timed({0}, {5, 1})), std::pair(1, 2));
+    const std::string waits = "wait 2s\nready\nwait 9s\n" + two_kills;
+    EXPECT_EQ(overlap(waits, timed({0, 2, 4, 13}, {1, 5})), std::pair(1, 1));
+    EXPECT_EQ(overlap(waits, timed({0, 2, 4, 13}, {5, 9})), std::pair(1, 2));
+    trial_report one_missed = timed({0}, {1, 2});
+    one_missed.met[1] = false;
+    EXPECT_EQ(overlap(two_kills, one_missed), std::pair(1, 1));
+}
+
+TEST(overlap_of, a_fault_at_a_site_without_a_duration_lasts_until_a_step_ends_it) {
+    const std::string kill = "fault kill n2\nkill n1 at write log #1";
+    EXPECT_EQ(overlap("wait 2s\nready\n" + kill, timed({0, 2, 3, 3}, {1})), std::pair(2, 2));
+    EXPECT_EQ(overlap("wait 2s\nfault restart n1\nready\n" + kill, timed({0, 2, 2, 3, 3}, {1})),
+              std::pair(1, 1));
+}
+
+TEST(tolerating_runner, faults_at_sites_may_not_come_closer_than_in_the_first_failure) {
+    const application app = cluster();
+    const schedule input = steps(two_kills);
+    function_runner together([](const schedule&) { return timed({0}, {1, 2}); });
+    const auto verdict_after = [&](const trial_report& first) {
+        tolerating_runner trials(together, app, fault_plan{}, input, first);
+        return trials.run_one({&input, {}}).verdict;
+    };
+    EXPECT_EQ(verdict_after(timed({0}, {1, 5})), verdict::holds);
+    EXPECT_EQ(verdict_after(timed({0}, {1, 2})), verdict::violated);
+}
+
 TEST(tolerating_runner, a_trial_may_exceed_the_plan_only_as_the_first_failure_does) {
     const application app = cluster();
     const schedule one = steps("fault kill n1");
     const schedule two = steps("fault kill n1\nfault kill n2");
     function_runner failing([](const schedule&) { return test::failure_of("exits"); });
     const auto verdict_of_two = [&](const fault_plan& plan, const schedule& first) {
-        return tolerating_runner(failing, app, plan, first).run_one({&two, {}}).verdict;
+        return tolerating_runner(failing, app, plan, first, {}).run_one({&two, {}}).verdict;
     };
     fault_plan plan;
     EXPECT_EQ(verdict_of_two(plan, one), verdict::holds);
