@@ -300,10 +300,12 @@ void print_text(const session& invocation, const std::vector<regression>& all,
         std::ranges::count_if(all, &replayed::holds_on_base, &regression::replay);
     const auto same = std::ranges::count(all, exit_code::violated, entry_code) - others - undecided;
     const auto stale = std::ranges::count_if(all, &replayed::is_stale, &regression::replay);
+    const auto doubtful = std::ranges::count(all, exit_code::inconclusive, entry_code) - stale;
     std::string failing = std::to_string(same) + (same == 1 ? " reproduces, " : " reproduce, ");
     if (others != 0)
         failing += std::to_string(others) + (others == 1 ? " fails" : " fail") + " differently, ";
     if (undecided != 0) failing += std::to_string(undecided) + " inconclusive only here, ";
+    if (doubtful > 0) failing += std::to_string(doubtful) + " inconclusive, ";
     if (old != 0) failing += std::to_string(old) + " as in the base, ";
     print(counted(all.size(), all.empty() || all[0].program.empty() ? "counterexample" : "replay") +
           ": " + failing +

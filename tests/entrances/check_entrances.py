@@ -213,7 +213,8 @@ class EntranceCase(image_case.ImageCase):
                              (state == State.BUGGY, state == State.DOUBTFUL))
 
     def check_regress(self, entrance: Entrance, state: State) -> None:
-        self.call(entrance, f"regress --from regressions --neighbours {NEIGHBOURS}", state.value)
+        line = f"regress --from regressions --neighbours {NEIGHBOURS}"
+        self.assertRegex(self.call(entrance, line, state.value), r"\n1 \w+: .*\b1 \w+")
 
     def check_entrance(self, entrance: Entrance) -> None:
         self.build(entrance, State.BUGGY)
