@@ -73,8 +73,23 @@ partita_add_short_form(engine/drawing searches Defaults a_missing_sync_is_found_
 partita_add_short_form(engine/drawing searches SharedPrefixes
                        a_search_does_not_depend_on_what_its_workers_have_run)
 partita_add_short_form(engine/drawing searches SeveralBugs failures_are_grouped_by_cause)
-partita_add_short_form(engine/drawing threads Searches a_race_in_python_is_found)
+partita_add_short_form(engine/drawing threads Searches a_stripped_static_program_has_places)
 partita_add_short_form(engine/drawing depth KilledShards finished_units_are_not_lost)
+partita_add_short_form(engine/drawing depth ContinuedCampaigns
+                       shards_divide_the_points_and_merge_what_they_have_learned)
+partita_add_short_form(engine/drawing drawn PlantedBugs a_register_that_does_not_save_a_swap)
+partita_add_short_form(engine/drawing inventory Denominators
+                       a_short_search_names_what_it_has_not_reached)
+partita_add_short_form(engine/drawing inventory FirstStart
+                       a_failure_is_listed_with_its_replay_and_counts_only_on_request)
+partita_add_short_form(entrances entrances Clusters cluster_file)
+partita_add_short_form(entrances entrances Services compose)
+partita_add_short_form(entrances/cluster end_to_end LongSuites
+                       a_call_has_its_faults_with_only_its_own_test)
+partita_add_short_form(entrances/cluster livelocks Livelocks a_search_finds_it)
+partita_add_short_form(sim/linux async_io PlantedBug a_crash_test_finds_it)
+partita_add_short_form(sim/linux loops Computations
+                       a_pause_in_a_finite_loop_does_not_decide_the_verdict)
 partita_add_short_form(entrances/crash_test crash_test Stores lmdb_holds)
 partita_add_short_form(entrances/suites suites Pytest faults_begin_after_the_fixtures)
 partita_add_short_form(faults faults Searches a_crash_between_two_writes_needs_no_power_loss)

@@ -10,7 +10,7 @@ import signal
 import sys
 from collections import Counter
 from concurrent.futures import Executor, ProcessPoolExecutor
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, field
 from itertools import repeat
 from pathlib import Path
 
@@ -34,7 +34,8 @@ class Form:
     seeds: int
     only: str = ""
     counts_work: bool = False
-    finds_min: int = 0  # for each seed, on average
+    # By group: its share of the finds that a seed must have on average.
+    finds_min: dict[str, int] = field(default_factory=dict)
 
 
 FULL = Form(BUDGETS, seeds=3)
@@ -51,7 +52,8 @@ QUICK_BUGS = [
     "threads/(stack-tag|queue-batch|barrier-join|table-resize)",
     "goroutines/router-relock"]
 QUICK = Form({"mutants": 10_000_000, "actors": 12_000_000, "races": 5_000_000}, seeds=2,
-             only="|".join(QUICK_BUGS), counts_work=True, finds_min=10)
+             only="|".join(QUICK_BUGS), counts_work=True,
+             finds_min={"mutants": 4, "actors": 3, "races": 3})
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -175,6 +177,13 @@ def problems_in(bugs: list[Bug], results: Results) -> list[str]:
                        if bug.own_name == NO_BUG and results[bug.name][0].inconclusive]
 
 
+def finds_min_of(bugs: list[Bug], form: Form) -> int:
+    """Nothing is expected of a group if the selection leaves out some of its bugs."""
+    partial = {subject.group for subject in read_subjects() for bug in subject.bugs
+               if re.search(form.only, bug.name) and not bug.is_sealed and bug not in bugs}
+    return sum(count for group, count in form.finds_min.items() if group not in partial)
+
+
 def report(entries: list[Bug], results: dict[str, Results], arguments: argparse.Namespace) -> int:
     bugs = [bug for bug in entries if bug.own_name != NO_BUG]
     own, objects = results["search"], {}
@@ -192,7 +201,7 @@ def report(entries: list[Bug], results: dict[str, Results], arguments: argparse.
     if arguments.json:
         print(json.dumps(objects, default=asdict))
     finds = sum(it.outcome == "found" for bug in bugs for it in own[bug.name])
-    finds_min = 0 if arguments.only else arguments.form.finds_min * len(seeds_of(arguments))
+    finds_min = finds_min_of(bugs, arguments.form) * len(seeds_of(arguments))
     if finds < finds_min:
         print(f"{finds} searches have found their bugs; expected {finds_min}", file=sys.stderr)
     return 1 if any(it["problems"] for it in objects.values()) or finds < finds_min else 0

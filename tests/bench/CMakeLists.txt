@@ -3,23 +3,17 @@ set(results ${CMAKE_CURRENT_BINARY_DIR}/results)
 set(quick_bugs ${PROJECT_SOURCE_DIR}/bench/bugs/main.py --quick --jobs 1
                --program $<TARGET_FILE:partita_program> --results ${results}/bugs)
 
-# Builds these subjects, searches them, and stores the results. Fails after an alarm.
+# Builds these subjects and searches them. Fails after an alarm, or if the search has become clearly
+# worse.
 function(partita_add_quick_searches name subjects)
     add_test(NAME bugs.quick_searches.${name}
              COMMAND Python3::Interpreter -B ${quick_bugs} --only "^(${subjects})/")
     set_tests_properties(
-        bugs.quick_searches.${name}
-        PROPERTIES LABELS bugs TIMEOUT 1200 FIXTURES_REQUIRED no_results FIXTURES_SETUP searches)
+        bugs.quick_searches.${name} PROPERTIES LABELS bugs TIMEOUT 1200 FIXTURES_REQUIRED no_results)
 endfunction()
 
-partita_add_quick_searches(raft etcd-raft)
-partita_add_quick_searches(stores "leveldb|pysyncobj")
-partita_add_quick_searches(actors "multi-paxos|viewstamped|zab")
-partita_add_quick_searches(races "threads|goroutines")
-# Counts those results, and fails if the search has become clearly worse.
-add_test(NAME bugs.most_quick_searches_find_their_bug COMMAND Python3::Interpreter -B ${quick_bugs})
-set_tests_properties(bugs.most_quick_searches_find_their_bug
-                     PROPERTIES LABELS bugs TIMEOUT 600 FIXTURES_REQUIRED searches)
+partita_add_quick_searches(actors_and_races "multi-paxos|viewstamped|zab|threads|goroutines")
+partita_add_quick_searches(mutants "etcd-raft|leveldb|pysyncobj")
 # Fails if a short search blames a correct program.
 add_test(NAME alarms.quick_searches_raise_only_known_alarms
          COMMAND Python3::Interpreter -B ${PROJECT_SOURCE_DIR}/bench/alarms/main.py --quick
