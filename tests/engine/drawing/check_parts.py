@@ -241,8 +241,8 @@ class Transitions(PartCase):
 class PlainTrials(PartCase):
     def test_several_servers_get_many_long_outages_within_their_limit(self):
         file = self.cluster(*(f"node {it}: sleep infinity" for it in "abc"), "workload: set",
-                            "op add: sh -c 'echo ${value} >> set'", "op read: cat set",
-                            "faults: freeze, at most 1")
+                            "op add: sh -c 'echo ${value} >> set'",
+                            "op read: sh -c 'touch set; cat set'", "faults: freeze, at most 1")
 
         def plain(*options):
             return [it for it in self.trials(file, "--trials=14", *options)

@@ -164,9 +164,14 @@ class Delays(DelayCase):
         self.build("if (times_out(8000)) return 3; pthread_t thread;"
                    "pthread_create(&thread, 0, wait_in_slices, 0);"
                    "pthread_create(&thread, 0, book, 0); usleep(60000); return seats;", WAITS)
-        text = self.text("explore", "--seed=3", "--trials=300", "--jobs=1", "--", "./test")
-        self.assertEqual(re.findall(r"of (\d+)[.\d]* ms or more, which is above (\d+) ms", text),
-                         [("8", "5"), ("60", "13")])
+        # Half of the seeds meet both failures. Which ones depends on the C library.
+        for seed in range(1, 13):
+            text = self.text("explore", f"--seed={seed}", "--trials=300", "--jobs=1", "--no-save",
+                             "--", "./test")
+            delays = re.findall(r"of (\d+)[.\d]* ms or more, which is above (\d+) ms", text)
+            if len(delays) > 1:
+                break
+        self.assertEqual(delays, [("8", "5"), ("60", "13")])
 
     def test_a_campaign_lists_the_sensitive_failure_of_each_seed(self):
         self.build("return is_late(200000);")

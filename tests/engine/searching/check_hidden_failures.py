@@ -165,7 +165,7 @@ class Searches(HidingCase):
                           "--trials=10", codes=(0, INCONCLUSIVE))
 
     def test_a_server_that_is_no_longer_ready_after_a_long_wait(self):
-        file = self.cluster("node db: sh -c 'sleep 600; touch expired; exec perl -e sleep'",
+        file = self.cluster("node db: sh -c 'sleep 300; touch expired; exec perl -e sleep'",
                             "ready db: test ! -e expired", "client: true", "final: true",
                             "recovers: off", "faults: freeze:1s")
         others = (f"--without={it}" for it in ("sweep", "pool", "plain", "transitions"))

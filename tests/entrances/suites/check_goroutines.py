@@ -117,7 +117,7 @@ class Deadlocks(GoCase):
 class Misuses(GoCase):
     def test_one_counts_at_any_delay_unless_the_test_has_only_logged_it(self):
         late = "c := make(chan int, 1); go func() { c <- 1 }();" \
-               "select { case <-c: case <-time.After(time.Second): %s }"
+               "select { case <-c: case <-time.After(50*time.Millisecond): %s }"
         self.module({"Late": late % 'print("waiting"); close(c); time.Sleep(time.Minute)',
                      "Logged": 'println("panic: send on closed channel");' + late % "t.FailNow()"})
         self.assert_statuses(self.search("--", "go", "test", code=1, trials=150),

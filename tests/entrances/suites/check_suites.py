@@ -399,6 +399,7 @@ class Go(SuiteCase):
         write("go.mod", "module shop", "go 1.19")
         write("shop_test.go", """package shop
 import "testing"
+//go:noinline
 func send(wire chan byte, done chan bool) {
     wire <- 'a'
     wire <- 'a'
