@@ -8,8 +8,8 @@ set(quick_bugs ${PROJECT_SOURCE_DIR}/bench/bugs/main.py --quick --jobs 1
 function(partita_add_quick_searches name subjects)
     add_test(NAME bugs.quick_searches.${name}
              COMMAND Python3::Interpreter -B ${quick_bugs} --only "^(${subjects})/")
-    set_tests_properties(
-        bugs.quick_searches.${name} PROPERTIES LABELS bugs TIMEOUT 1200 FIXTURES_REQUIRED no_results)
+    set_tests_properties(bugs.quick_searches.${name}
+                         PROPERTIES LABELS bugs TIMEOUT 1200 FIXTURES_REQUIRED no_results)
 endfunction()
 
 partita_add_quick_searches(actors_and_races "multi-paxos|viewstamped|zab|threads|goroutines")
