@@ -79,7 +79,7 @@ def parse_arguments() -> argparse.Namespace:
     add("--races", dest="form", action="store_const", const=RACES,
         help="only the races, with the sealed ones; five minutes for each contestant")
     add("--quick", dest="form", action="store_const", const=QUICK,
-        help="three minutes of counted work; exit 1 if the search finds too few")
+        help="some minutes of counted work; exit 1 if the search finds too few")
     add("--witnesses", action="store_true", help="check the witness of each bug instead")
     add("--damage", action="store_true", help="count how often differing replicas are noticed")
     add("--changes", type=positive, metavar="N",
