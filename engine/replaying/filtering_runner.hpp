@@ -14,7 +14,7 @@ class filtering_runner : public runner {
     /// `next` must outlive this.
     explicit filtering_runner(runner& next) : next_(next) {}
 
-    void run(std::span<const trial_request> requests, const sink& callback) final {
+    void run(std::span<const trial_request> requests, const sink& callback) override {
         next_.run(requests, filtered(requests, callback));
     }
     void run_ahead(std::span<const trial_request> requests, std::size_t window,

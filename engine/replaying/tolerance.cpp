@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <string_view>
 #include <variant>
 #include <vector>
 
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/kind.hpp>
+#include <partita/faults/placement.hpp>
 #include <partita/trials/cluster_offer.hpp>
 #include <partita/trials/supervision.hpp>
 
@@ -21,6 +23,10 @@ struct site_fault {
     duration end = duration::max();  ///< unless a step ends it earlier
 };
 
+bool makes_faulty(const result<site_action>& action) {
+    return action && action->form->at_node() && row_of(action->kind).makes_faulty;
+}
+
 /// By the time at which they began.
 std::multimap<duration, site_fault> site_faults_of(const schedule& input,
                                                    const trial_report& report) {
@@ -30,24 +36,35 @@ std::multimap<duration, site_fault> site_faults_of(const schedule& input,
     for (std::size_t index = 0; index < count; ++index) {
         const deviation& line = input.deviations[index];
         const result<site_action> action = parse_action(line);
-        if (!report.met[index] || !action || !action->form->at_node() ||
-            !row_of(action->kind).makes_faulty)
-            continue;
+        if (!report.met[index] || !makes_faulty(action)) continue;
         site_fault fault{action->kind, {node_id(line.site.parts().node())}};
         for (const auto& group : action->arguments.groups)
             fault.nodes.insert(fault.nodes.end(), group.begin(), group.end());
-        if (action->arguments.time > duration{0} || line.action == "restart")
-            fault.end = later(time_point(times[index]), action->arguments.time).time_since_epoch();
+        if (const std::optional<duration> length = length_of(*action))
+            fault.end = later(time_point(times[index]), *length).time_since_epoch();
         all.emplace(times[index], std::move(fault));
     }
     return all;
 }
 
-bool awaits_servers(const step& each) {
+bool is_named(const step& each, std::string_view name) {
     const auto* const request = std::get_if<command>(&each);
-    return request != nullptr &&
-           (request->name == detail::ready_step_name || request->name == detail::verify_command ||
-            request->name == detail::reads_command);
+    return request != nullptr && request->name == name;
+}
+
+/// Unlike `reads`, which leaves out a server that has a fault.
+bool awaits_all_servers(const step& each) {
+    return is_named(each, detail::ready_step_name) || is_named(each, detail::verify_command);
+}
+
+bool awaits_servers(const step& each) {
+    return awaits_all_servers(each) || is_named(each, detail::reads_command);
+}
+
+/// A restart ends each kind of fault that leaves a node down.
+bool end_alike(fault_kind one, fault_kind other) {
+    const node_impact impact = row_of(one).impact;
+    return one == other || (impact != node_impact::none && impact == row_of(other).impact);
 }
 
 /// Follows the faults of a trial in their order.
@@ -89,16 +106,15 @@ class faulty_nodes {
             return is_lifted(it.kind) || it.ending().words == words;
         });
         std::erase_if(at_sites_, [&](const site_fault& it) {
-            const bool ends_its_like =
-                fault->ends && row_of(fault->kind).impact == row_of(it.kind).impact &&
-                row_of(fault->kind).makes_faulty && it.nodes.front() == fault->arguments.node;
-            return is_lifted(it.kind) || ends_its_like;
+            return is_lifted(it.kind) || (fault->ends && end_alike(fault->kind, it.kind) &&
+                                          it.nodes.front() == fault->arguments.node);
         });
         if (fault->ends || words.name == "resolve_all" || words.name == "heal" ||
             !row_of(fault->kind).makes_faulty)
             return;
         open_.push_back(*fault);
         count();
+        if (fault->kind == fault_kind::kill_child) open_.pop_back();  // no step ends it
     }
     void take(const command& request) {
         if (!app_.cluster_offer || !app_.cluster_offer->changed_node) return;
@@ -150,15 +166,17 @@ fault_overlap overlap_of(const application& app, const schedule& input) {
 fault_overlap overlap_of(const application& app, const schedule& input,
                          const trial_report& report) {
     const std::vector<duration>& times = report.tally.timeline.step_times;
-    // A step that the trial has not reached follows all that it has met.
+    // With times, only the steps that the trial has reached count.
+    const std::size_t count =
+        times.empty() ? input.steps.size() : std::min(input.steps.size(), times.size());
     const duration end = report.virtual_time + duration{1};
     const auto begin_of = [&](std::size_t index) {
         return index < times.size() ? times[index] : end;
     };
     faulty_nodes nodes(app, site_faults_of(input, report));
-    for (std::size_t index = 0; index < input.steps.size(); ++index) {
+    for (std::size_t index = 0; index < count; ++index) {
         // The servers are ready at the end of the step that waits for them.
-        nodes.advance_to(begin_of(index + (awaits_servers(input.steps[index]) ? 1 : 0)));
+        nodes.advance_to(begin_of(index + (awaits_all_servers(input.steps[index]) ? 1 : 0)));
         nodes.take(input.steps[index]);
     }
     nodes.advance_to(end);
@@ -172,6 +190,18 @@ tolerating_runner::tolerating_runner(runner& next, const application& app,
     if (!plan || plan->allows_full_stop || !app.file) return;
     limits_ = {at_least(plan->tolerance, overlap_of(app, failing)),
                at_least(plan->tolerance, overlap_of(app, failing, report))};
+}
+
+std::vector<trial_request> tolerating_runner::with_times(
+    std::span<const trial_request> requests) const {
+    std::vector<trial_request> all(requests.begin(), requests.end());
+    const auto counts = [](const deviation& it) { return makes_faulty(parse_action(it)); };
+    for (trial_request& each : all) {
+        if (limits_ && each.what == wanted::verdict &&
+            std::ranges::any_of(each.base->deviations, counts))
+            each.what = wanted::sites;
+    }
+    return all;
 }
 
 runner::sink tolerating_runner::filtered(std::span<const trial_request> requests,

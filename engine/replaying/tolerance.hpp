@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <optional>
 #include <span>
+#include <vector>
 
 #include <engine/replaying/filtering_runner.hpp>
 #include <partita/faults/plan.hpp>
@@ -23,7 +24,8 @@ struct fault_overlap {
 
 /// Of the steps alone.
 [[nodiscard]] fault_overlap overlap_of(const application&, const schedule&);
-/// Also of the deviations that its trial has met. Only a report with wanted::sites has their times.
+/// Of the steps and deviations that its trial has met. Only a report with wanted::sites has their
+/// times; with another one, all steps count.
 [[nodiscard]] fault_overlap overlap_of(const application&, const schedule&, const trial_report&);
 
 /// Reports that a trial of a cluster holds if it has more faulty nodes than both the plan and the
@@ -34,7 +36,13 @@ class tolerating_runner final : public filtering_runner {
     tolerating_runner(runner& next, const application&, const std::optional<fault_plan>&,
                       const schedule& failing, const trial_report&);
 
+    void run(std::span<const trial_request> requests, const sink& callback) override {
+        filtering_runner::run(with_times(requests), callback);
+    }
+
    private:
+    /// Asks for the times of the deviations where one of them can make a node faulty.
+    [[nodiscard]] std::vector<trial_request> with_times(std::span<const trial_request>) const;
     sink filtered(std::span<const trial_request>, const sink& callback) override;
 
     /// A failure that needs more faulty nodes at sites does not need more by steps.

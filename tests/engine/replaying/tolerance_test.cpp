@@ -84,10 +84,38 @@ TEST(overlap_of, a_fault_at_a_site_without_a_duration_lasts_until_a_step_ends_it
               std::pair(1, 1));
 }
 
+TEST(overlap_of, the_kill_of_a_child_is_over_at_once) {
+    EXPECT_EQ(overlap("fault kill_child n1\nready\nfault kill n2"), std::pair(1, 1));
+    EXPECT_EQ(overlap("wait 2s\nready\nfault kill n2\nkill_child n1 at write log #1 worker",
+                      timed({0, 2, 3, 3}, {1})),
+              std::pair(1, 1));
+}
+
+TEST(overlap_of, the_end_of_a_frozen_child_does_not_end_an_isolation) {
+    EXPECT_EQ(
+        overlap("wait 2s\nfault end freeze_child n1\nfault kill n2\nisolate n1 at write log #1",
+                timed({0, 2, 2, 2}, {1})),
+        std::pair(2, 2));
+}
+
+TEST(overlap_of, a_step_that_the_trial_has_not_reached_does_not_count) {
+    EXPECT_EQ(
+        overlap("wait 5m\nready\nfault kill n2\nkill n1 at write log #1 for 2m", timed({0}, {1})),
+        std::pair(1, 1));
+}
+
+TEST(overlap_of, reads_do_not_wait_for_a_node_whose_fault_begins_during_them) {
+    EXPECT_EQ(
+        overlap("reads\nfault kill n2\nkill n1 at write log #1 for 1s", timed({0, 3, 3}, {1})),
+        std::pair(1, 2));
+}
+
 TEST(tolerating_runner, faults_at_sites_may_not_come_closer_than_in_the_first_failure) {
     const application app = cluster();
     const schedule input = steps(two_kills);
-    function_runner together([](const schedule&) { return timed({0}, {1, 2}); });
+    function_runner together([](const trial_request& request) {
+        return request.what == wanted::verdict ? test::failure_of("exits") : timed({0}, {1, 2});
+    });
     const auto verdict_after = [&](const trial_report& first) {
         tolerating_runner trials(together, app, fault_plan{}, input, first);
         return trials.run_one({&input, {}}).verdict;
