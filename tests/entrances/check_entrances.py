@@ -214,7 +214,9 @@ class EntranceCase(image_case.ImageCase):
 
     def check_regress(self, entrance: Entrance, state: State) -> None:
         line = f"regress --from regressions --neighbours {NEIGHBOURS}"
-        self.assertRegex(self.call(entrance, line, state.value), r"\n1 \w+: .*\b1 \w+")
+        doubt = "stale" if entrance.search.startswith("crash-test") else "inconclusive"
+        word = {State.FIXED: "fixed", State.BUGGY: "reproduces", State.DOUBTFUL: doubt}[state]
+        self.assertRegex(self.call(entrance, line, state.value), rf"\n1 \w+: .*\b1 {word}")
 
     def check_entrance(self, entrance: Entrance) -> None:
         self.build(entrance, State.BUGGY)
