@@ -78,6 +78,7 @@ partita_add_short_form(engine/drawing depth KilledShards finished_units_are_not_
 partita_add_short_form(engine/drawing depth ContinuedCampaigns
                        shards_divide_the_points_and_merge_what_they_have_learned)
 partita_add_short_form(engine/drawing drawn PlantedBugs a_register_that_does_not_save_a_swap)
+partita_add_short_form(engine/drawing inventory Bugs a_second_fault_interrupts_the_recovery)
 partita_add_short_form(engine/drawing inventory Denominators
                        a_short_search_names_what_it_has_not_reached)
 partita_add_short_form(engine/drawing inventory FirstStart
@@ -93,6 +94,13 @@ partita_add_short_form(sim/linux loops Computations
 partita_add_short_form(entrances/crash_test crash_test Stores lmdb_holds)
 partita_add_short_form(entrances/suites suites Pytest faults_begin_after_the_fixtures)
 partita_add_short_form(faults faults Searches a_crash_between_two_writes_needs_no_power_loss)
+
+# These need jobs that really run together. The examples of the manual have all processors too.
+set_tests_properties(
+    drawing.actor_searches.Inventory drawing.depth.Jobs drawing.inventory.Denominators
+    drawing.searches.SharedPrefixes drawing.searches.SharedPrefixes.short
+    replaying.regressions.OtherFailures searching.coverage.SameTrials crash_test.crash_test.Results
+    linux.sharing.SharedSetup PROPERTIES ENVIRONMENT_MODIFICATION "")
 
 add_subdirectory(runtime/mistakes)
 add_subdirectory(sim/ext4)

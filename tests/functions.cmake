@@ -47,14 +47,16 @@ endfunction()
 
 # partita_add_script_test(NAME SCRIPT ARGUMENT...)
 #
-# Runs a script of Python's unittest with `partita` as its first argument.
+# Runs a script of Python's unittest with `partita` as its first argument, on one processor. Other
+# tests use the rest, so a second job would only run trials ahead that the search then discards.
 function(partita_add_script_test name script)
     cmake_path(ABSOLUTE_PATH script)
     add_test(NAME ${name}
              COMMAND Python3::Interpreter -B ${script} $<TARGET_FILE:partita_program> ${ARGN})
     set_tests_properties(
         ${name} PROPERTIES LABELS scripts TIMEOUT 600 SKIP_REGULAR_EXPRESSION "OK \\(skipped"
-                           ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support)
+                           ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support
+                           ENVIRONMENT_MODIFICATION PARTITA_ONE_PROCESSOR=set:1)
 endfunction()
 
 # partita_add_script_tests(PATTERN...)

@@ -3,10 +3,13 @@
 The first argument of a script that imports it is the program `partita`. The script finds this
 folder through PYTHONPATH.
 """
+import errno
+import itertools
 import json
 import os
 import pathlib
 import re
+import socket
 import subprocess
 import sys
 import tempfile
@@ -25,6 +28,25 @@ PROGRESS = re.compile(
     r"|^a trial violates .*\n(    .*\n)*shrinking it; .*\n", re.MULTILINE)
 os.environ["PATH"] = "/usr/bin:/bin"
 os.environ.pop("PYTHONPATH", None)  # not for the programs under test
+
+
+def take_one_processor() -> socket.socket:
+    """Spreads the tests that run together over the processors. The result holds the place.
+
+    CTest's PROCESSOR_AFFINITY has no effect in Debian's build."""
+    place, processors = socket.socket(socket.AF_UNIX), sorted(os.sched_getaffinity(0))
+    for number in itertools.count():
+        try:
+            place.bind(f"\0partita-tests-{number}")
+            break
+        except OSError as error:
+            if error.errno != errno.EADDRINUSE:
+                raise
+    os.sched_setaffinity(0, {processors[number % len(processors)]})
+    return place
+
+
+PLACE = take_one_processor() if os.environ.pop("PARTITA_ONE_PROCESSOR", None) else None
 
 
 def with_seed(words: Sequence[str]) -> list[str]:

@@ -41,6 +41,7 @@ function(partita_add_conformance_test name selection)
 endfunction()
 
 partita_add_conformance_test(on_linux Linux)
+set_tests_properties(calls.on_linux PROPERTIES ENVIRONMENT_MODIFICATION "")
 partita_add_conformance_test(table Table)
 list(FILTER sources EXCLUDE REGEX "^main|support")
 list(TRANSFORM sources REPLACE "\\.cpp$" "")
