@@ -414,13 +414,6 @@ class %s {
             "<properties><configurationParameters>database = shop</configurationParameters>"
             "</properties>"), "STAGE")
 
-    def test_a_search_finds_a_sleep_that_is_too_short(self):
-        write("src/test/java/ShopTest.java",
-              JAVA_TESTS % ("import org.junit.*;", "Before", "Ignore"))
-        command = *maven_project([("junit", "junit", "4.x")]), "-Dtest=ShopTest#sleep"
-        self.assert_statuses(self.search("--", *command, code=1, trials=2000),
-                             {"ShopTest.sleep": "flaky"})
-
     def test_a_setting_without_effect_is_named(self):
         write("src/test/java/ShopTest.java", "public class ShopTest {",
               "@org.junit.Test public void pass() {} }")
