@@ -4,71 +4,23 @@
 A table follows a line `<!-- table NAME -->`, and NAME is a key of TABLES below."""
 
 import argparse
-import json
 import re
 import sys
-import tomllib
-from pathlib import Path
-from typing import Any, Callable, Iterator
+from collections.abc import Callable, Iterator
 
-from blind_reports import CONTESTANTS, STATUSES, Bug, reports, shown_bugs
+import search_tables
+import speed_tables
+from stored_results import FOLDER, Row
 
-FOLDER = Path(__file__).resolve().parent
 TABLE = re.compile(r"^(<!-- table (\S+) -->\n)(?:\|.*\n)*", re.MULTILINE)
-
-Row = list[object]
-
-
-def hunt() -> Iterator[Row]:
-    systems = tomllib.loads((FOLDER / "hunt/systems.toml").read_text(encoding="utf-8"))
-    yield ["system", "minutes", "trials", "failing", "new defects", "known defects",
-           "mistakes of the harness"]
-    for name, system in systems.items():
-        result = stored(f"hunt/{name}")
-        labels = [it["label"] for it in system.get("cause", [])]
-        yield [system["title"] + ("\\*" if system.get("is_new") else ""),
-               round(result["processor_seconds"] / 60), result["trials"], result["failing"],
-               *map(labels.count, ("new", "known", "harness"))]
-
-
-def searched_bugs() -> list[Bug]:
-    return [bug for bug in shown_bugs()
-            if all(file_of(f"blind/{bug.version}-{it}").exists() for it in CONTESTANTS)]
-
-
-def is_found(bug: Bug, contestant: str) -> bool:
-    failures = stored(f"blind/{bug.version}-{contestant}")["failures"]
-    return any(bug.name in it["bugs"] for it in failures)
-
-
-def blind_totals() -> Iterator[Row]:
-    statuses = [it["status"] for it in reports().values()]
-    bugs = searched_bugs()
-    yield ["reports", *reversed(STATUSES), "searched",
-           *(f"found by the {it}" for it in CONTESTANTS)]
-    yield [len(statuses), *map(statuses.count, reversed(STATUSES)), len(bugs),
-           *(sum(is_found(bug, it) for bug in bugs) for it in CONTESTANTS)]
-
-
-def blind() -> Iterator[Row]:
-    yield ["version", "bug", *(each for it in CONTESTANTS for each in (it, "its trials"))]
-    for bug in searched_bugs():
-        cells = [each for it in CONTESTANTS
-                 for each in ("found" if is_found(bug, it) else "",
-                              stored(f"blind/{bug.version}-{it}")["trials"])]
-        yield [bug.version.replace("-", " "), f"[{bug.about}]({bug.report})", *cells]
-
-
 TABLES: dict[str, Callable[[], Iterator[Row]]] = {
-    "blind-totals": blind_totals, "blind": blind, "hunt": hunt}
-
-
-def file_of(name: str) -> Path:
-    return FOLDER / "results" / f"{name}.json"
-
-
-def stored(name: str) -> Any:
-    return json.loads(file_of(name).read_text(encoding="utf-8"))
+    it.__name__.replace("_", "-"): it for it in (
+        search_tables.blind_totals, search_tables.blind, search_tables.hunt,
+        search_tables.planted_bugs, search_tables.false_alarms, search_tables.missed_bugs,
+        search_tables.flaky_tests, speed_tables.search_rates, speed_tables.system_calls,
+        speed_tables.suite_trials, speed_tables.crash_states, speed_tables.histories,
+        speed_tables.exhaustive_searches, speed_tables.messages, speed_tables.actor_memory,
+        speed_tables.sockets, speed_tables.commits)}
 
 
 def format_table(rows: Iterator[Row]) -> str:

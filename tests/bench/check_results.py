@@ -12,7 +12,9 @@ from case import PARTITA, ROOT, Case
 sys.path[:0] = [str(ROOT / "bench/hunt"), str(ROOT / "bench")]
 import blind_reports  # noqa: E402
 import main as hunt  # noqa: E402
+import search_tables  # noqa: E402
 import tables  # noqa: E402
+from stored_results import rounded, stored  # noqa: E402
 
 
 class Stored(unittest.TestCase):
@@ -23,20 +25,24 @@ class Stored(unittest.TestCase):
 
     def test_an_edited_table_is_replaced_and_the_text_stays(self):
         page = "before\n<!-- table hunt -->\n| old |\n| 1 |\n\nafter | this\n"
-        self.assertEqual(tables.with_tables(page),
-                         page.replace("| old |\n| 1 |\n", tables.format_table(tables.hunt())))
+        table = tables.format_table(search_tables.hunt())
+        self.assertEqual(tables.with_tables(page), page.replace("| old |\n| 1 |\n", table))
+
+    def test_a_figure_has_two_or_three_digits(self):
+        self.assertEqual([rounded(it) for it in (0.0294, 1.26, 99.7, 123.4, 1_712_345)],
+                         ["0.029", "1.3", "100", "123", "1,710,000"])
 
     def test_each_blind_search_has_had_its_time(self):
-        for bug in tables.searched_bugs():
+        for bug in search_tables.searched_bugs():
             for contestant in blind_reports.CONTESTANTS:
-                result = tables.stored(f"blind/{bug.version}-{contestant}")
+                result = stored(f"blind/{bug.version}-{contestant}")
                 self.assertGreaterEqual(result["processor_seconds"], blind_reports.SECONDS, bug)
 
     def test_each_failure_of_the_hunt_has_one_cause(self):
         for name, system in hunt.SYSTEMS.items():
             causes = system.get("cause", [])
             self.assertCountEqual([each for it in causes for each in it["failures"]],
-                                  [it["id"] for it in tables.stored(f"hunt/{name}")["failures"]])
+                                  [it["id"] for it in stored(f"hunt/{name}")["failures"]])
             self.assertLessEqual({it["label"] for it in causes}, {"new", "known", "harness"})
 
 
@@ -73,7 +79,7 @@ class Hunt(Case):
                               "--program", PARTITA, "--results=results", "--corpora=corpora"],
                              stdout=subprocess.PIPE, text=True)
         result = json.loads(pathlib.Path("results/ovsdb.json").read_text())
-        self.assertEqual(result.keys(), tables.stored("hunt/ovsdb").keys())
+        self.assertEqual(result.keys(), stored("hunt/ovsdb").keys())
         self.assertEqual(run.returncode, int(bool(hunt.failures_without_cause("ovsdb", result))))
         self.assertIn(f"ovsdb: {result['trials']} trials", run.stdout)
 
