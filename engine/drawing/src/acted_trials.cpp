@@ -1,6 +1,8 @@
 #include "acted_trials.hpp"
 
 #include <algorithm>
+#include <map>
+#include <utility>
 #include <vector>
 
 #include <partita/schedules/runner.hpp>
@@ -13,19 +15,24 @@ std::pair<schedule, trial_report> as_it_acted(const schedule& input, trial_repor
     if (report.met.size() != input.deviations.size()) return {input, std::move(report)};
     schedule all = with_fixed_ordinals(input, report);
     schedule plain{std::move(all.application), std::move(all.steps), {}};
-    std::vector<deviation> missed;
+    std::map<deviation, std::size_t> indexes;
     for (std::size_t index = 0; index < report.met.size(); ++index) {
         const deviation& line = all.deviations[index];
         if (!report.met[index] && (!base || std::ranges::count(base->deviations, line) == 0))
             continue;
-        if (!report.met[index]) missed.push_back(line);
+        if (report.met[index] || !indexes.contains(line)) indexes[line] = index;
         plain.deviations.push_back(line);
     }
     plain = canonical(std::move(plain));
-    report.met.clear();
     report.fixed_ordinals.clear();
-    for (const deviation& each : plain.deviations)
-        report.met.push_back(std::ranges::count(missed, each) == 0);
+    std::vector<duration>& times = report.tally.timeline.deviation_times;
+    const auto all_met = std::exchange(report.met, {});
+    const auto all_times = std::exchange(times, {});
+    for (const deviation& each : plain.deviations) {
+        const std::size_t index = indexes.at(each);
+        report.met.push_back(all_met[index]);
+        if (index < all_times.size()) times.push_back(all_times[index]);
+    }
     return {std::move(plain), std::move(report)};
 }
 

@@ -12,6 +12,7 @@
 #include <partita/trials/test_parameters.hpp>
 
 #include "metered_runner.hpp"
+#include "missed_deviations.hpp"
 #include "neighbour_search.hpp"
 #include "reductions.hpp"
 
@@ -21,19 +22,14 @@ namespace {
 
 /// A stale schedule that is violated has shown a failure without the faults that it missed.
 void leave_out_unmet(replay_outcome& replay) {
-    std::vector<deviation> met;
     replay.edits.clear();
     for (std::size_t index = 0; index < replay.replayed.deviations.size(); ++index) {
         const deviation& line = replay.replayed.deviations[index];
-        if (index < replay.report.met.size() && replay.report.met[index]) {
-            met.push_back(line);
-        } else {
+        if (index >= replay.report.met.size() || !replay.report.met[index])
             replay.edits.push_back("left out " + to_text(line) + " (site not met)");
-        }
     }
     replay.fit = replay_fit::repaired;
-    replay.report.met.assign(met.size(), true);
-    replay.replayed.deviations = std::move(met);
+    drop_missed_deviations(replay.replayed, replay.report);
 }
 
 /// A trial that another failure has ended says as little as one whose faults did not happen.

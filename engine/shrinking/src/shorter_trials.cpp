@@ -17,6 +17,8 @@
 #include <partita/trials/reducer.hpp>
 #include <partita/trials/supervision.hpp>
 
+#include "missed_deviations.hpp"
+
 namespace partita::detail {
 namespace {
 
@@ -77,24 +79,6 @@ schedule with_waits_within(const application& app, schedule input, duration most
         each = with_window(std::move(each), {begin, begin + (window.end - window.begin)});
     }
     return input;
-}
-
-void drop_missed_deviations(shrink_outcome& failure) {
-    trial_report& report = failure.report;
-    std::vector<deviation>& lines = failure.smallest.deviations;
-    std::vector<duration>& times = report.tally.timeline.deviation_times;
-    if (report.met.size() != lines.size() || times.size() != lines.size()) return;
-    const auto ordinals = std::exchange(report.fixed_ordinals, {});
-    std::size_t count = 0;
-    for (std::size_t index = 0; index < lines.size(); ++index) {
-        if (!report.met[index]) continue;
-        if (ordinals.contains(index)) report.fixed_ordinals[count] = ordinals.at(index);
-        times[count] = times[index];
-        std::swap(lines[count++], lines[index]);
-    }
-    lines.resize(count);
-    times.resize(count);
-    report.met.assign(count, true);
 }
 
 class trial_cutter {
@@ -175,7 +159,9 @@ class trial_cutter {
         if (state_.result.work - earlier_work_ >= state_.steps.work_max ||
             !attempted_.insert(to_text(candidate)).second || !reducer_.try_candidate(candidate))
             return false;
-        drop_missed_deviations(state_.result);
+        shrink_outcome& failure = state_.result;
+        if (failure.report.tally.timeline.deviation_times.size() == candidate.deviations.size())
+            drop_missed_deviations(failure.smallest, failure.report);
         return true;
     }
 
