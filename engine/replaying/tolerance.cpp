@@ -77,14 +77,20 @@ class faulty_nodes {
     void advance_to(duration time) {
         while (!coming_.empty() && coming_.begin()->first < time) {
             auto next = coming_.extract(coming_.begin());
-            expire(next.key());
+            pass_time(next.key());
             at_sites_.push_back(std::move(next.mapped()));
             count();
         }
-        expire(time);
+        pass_time(time);
     }
-    void take(const step& each) {
-        if (awaits_servers(each) && open_.empty() && at_sites_.empty()) unready_.clear();
+    void take(const step& each, duration begin, duration end) {
+        advance_to(begin);
+        // A fault at a site cuts such a step short.
+        const bool is_disturbed =
+            awaits_all_servers(each) && !coming_.empty() && coming_.begin()->first <= end;
+        if (awaits_all_servers(each)) advance_to(end);
+        if (awaits_servers(each) && open_.empty() && at_sites_.empty() && !is_disturbed)
+            unready_.clear();
         if (const auto* const fault = std::get_if<fault_step>(&each)) take(*fault);
         if (const auto* const request = std::get_if<command>(&each)) take(*request);
         if (std::holds_alternative<await_step>(each)) changing_.clear();
@@ -92,8 +98,22 @@ class faulty_nodes {
     [[nodiscard]] fault_overlap largest() const { return largest_; }
 
    private:
-    void expire(duration time) {
+    void pass_time(duration time) {
+        now_ = time;
+        note_faulty();
         std::erase_if(at_sites_, [&](const site_fault& it) { return it.end <= time; });
+    }
+    /// Returns the nodes of the faults that have not been removed.
+    std::set<node_id> note_faulty() {
+        std::set<node_id> nodes;
+        const auto note = [&](const std::vector<node_id>& faulty, duration end) {
+            nodes.insert(faulty.begin(), faulty.end());
+            for (const node_id each : faulty)
+                unready_[each] = std::max(unready_[each], std::min(end, now_));
+        };
+        for (const read_fault& each : open_) note(each.faulty(), now_);
+        for (const site_fault& each : at_sites_) note(each.nodes, each.end);
+        return nodes;
     }
     void take(const fault_step& words) {
         const result<read_fault> fault = parse_fault(app_, words);
@@ -125,19 +145,16 @@ class faulty_nodes {
         if (!request.background) changing_.clear();
     }
     void count() {
-        std::set<node_id> lasting;
-        for (const read_fault& each : open_) {
-            for (const node_id node : each.faulty()) lasting.insert(node);
-        }
-        for (const site_fault& each : at_sites_)
-            lasting.insert(each.nodes.begin(), each.nodes.end());
-        unready_.insert(lasting.begin(), lasting.end());
-        // A change ends only when its node is ready.
-        std::set<node_id> unready = unready_;
-        unready.insert(changing_.begin(), changing_.end());
+        std::set<node_id> lasting = note_faulty();
         lasting.insert(changing_.begin(), changing_.end());
         largest_.lasting = std::max(largest_.lasting, lasting.size());
-        largest_.unready = std::max(largest_.unready, unready.size());
+        // A change ends only when its node is ready.
+        std::map<node_id, duration> unready = unready_;
+        for (const node_id each : changing_) unready[each] = now_;
+        std::multiset<duration> spans;
+        for (const auto& [node, end] : unready) spans.insert(now_ - end);
+        largest_.spans.resize(std::max(largest_.spans.size(), spans.size()), duration::max());
+        std::ranges::transform(spans, largest_.spans, largest_.spans.begin(), std::ranges::min);
     }
 
     const application& app_;
@@ -145,16 +162,16 @@ class faulty_nodes {
     std::vector<site_fault> at_sites_;
     std::vector<read_fault> open_;
     std::set<node_id> changing_;
-    std::set<node_id> unready_;
+    std::map<node_id, duration> unready_;  // when each was last faulty
+    duration now_{0};
     fault_overlap largest_;
 };
 
-fault_overlap at_least(std::size_t tolerance, fault_overlap own) {
-    return {std::max(own.lasting, tolerance), std::max(own.unready, tolerance)};
-}
-
-bool is_within(fault_overlap limit, fault_overlap it) {
-    return it.lasting <= limit.lasting && it.unready <= limit.unready;
+bool is_within(std::size_t tolerance, const fault_overlap& first, const fault_overlap& it) {
+    for (std::size_t index = tolerance; index < it.spans.size(); ++index) {
+        if (index >= first.spans.size() || it.spans[index] < first.spans[index]) return false;
+    }
+    return it.lasting <= std::max(tolerance, first.lasting);
 }
 
 }  // namespace
@@ -174,11 +191,8 @@ fault_overlap overlap_of(const application& app, const schedule& input,
         return index < times.size() ? times[index] : end;
     };
     faulty_nodes nodes(app, site_faults_of(input, report));
-    for (std::size_t index = 0; index < count; ++index) {
-        // The servers are ready at the end of the step that waits for them.
-        nodes.advance_to(begin_of(index + (awaits_all_servers(input.steps[index]) ? 1 : 0)));
-        nodes.take(input.steps[index]);
-    }
+    for (std::size_t index = 0; index < count; ++index)
+        nodes.take(input.steps[index], begin_of(index), begin_of(index + 1));
     nodes.advance_to(end);
     return nodes.largest();
 }
@@ -188,18 +202,17 @@ tolerating_runner::tolerating_runner(runner& next, const application& app,
                                      const trial_report& report)
     : filtering_runner(next), app_(app) {
     if (!plan || plan->allows_full_stop || !app.file) return;
-    limits_ = {at_least(plan->tolerance, overlap_of(app, failing)),
-               at_least(plan->tolerance, overlap_of(app, failing, report))};
+    limits_ = {plan->tolerance, overlap_of(app, failing), overlap_of(app, failing, report)};
+    // Without `ready` lines, a node has no recovery that needs time.
+    if (app.cluster_offer ? !app.cluster_offer->ready_step : app.prologue == nullptr)
+        std::ranges::fill(limits_->of_all.spans, duration{0});
 }
 
 std::vector<trial_request> tolerating_runner::with_times(
     std::span<const trial_request> requests) const {
     std::vector<trial_request> all(requests.begin(), requests.end());
-    const auto counts = [](const deviation& it) { return makes_faulty(parse_action(it)); };
     for (trial_request& each : all) {
-        if (limits_ && each.what == wanted::verdict &&
-            std::ranges::any_of(each.base->deviations, counts))
-            each.what = wanted::sites;
+        if (limits_ && each.what == wanted::verdict) each.what = wanted::sites;
     }
     return all;
 }
@@ -209,8 +222,8 @@ runner::sink tolerating_runner::filtered(std::span<const trial_request> requests
     return [this, requests, &callback](std::size_t index, const trial_report& report) {
         if (!limits_ || report.verdict == verdict::holds) return callback(index, report);
         const schedule& input = *requests[index].base;
-        if (is_within(limits_->of_steps, overlap_of(app_, input)) &&
-            is_within(limits_->of_all, overlap_of(app_, input, report)))
+        if (is_within(limits_->tolerance, limits_->of_steps, overlap_of(app_, input)) &&
+            is_within(limits_->tolerance, limits_->of_all, overlap_of(app_, input, report)))
             return callback(index, report);
         callback(index, without_failure(report));
     };

@@ -17,9 +17,9 @@ namespace partita::engine {
 /// The largest numbers of nodes that a schedule makes faulty together.
 struct fault_overlap {
     std::size_t lasting = 0;  ///< the nodes whose fault or change has not ended
-    std::size_t unready = 0;  ///< also those for which no later step has waited
-
-    bool operator==(const fault_overlap&) const = default;
+    /// Has an entry for each of those, and for each node for which no later step has waited. Entry
+    /// N is the shortest time within which N + 1 such nodes were faulty.
+    std::vector<duration> spans{};
 };
 
 /// Of the steps alone.
@@ -28,8 +28,9 @@ struct fault_overlap {
 /// times; with another one, all steps count.
 [[nodiscard]] fault_overlap overlap_of(const application&, const schedule&, const trial_report&);
 
-/// Reports that a trial of a cluster holds if it has more faulty nodes than both the plan and the
-/// schedule `failing`. A plan that allows a full stop has no such limit.
+/// Reports that a trial of a cluster holds if it has more faulty nodes than the plan, unless the
+/// schedule `failing` has as many, and as close together. A plan that allows a full stop has no
+/// such limit.
 class tolerating_runner final : public filtering_runner {
    public:
     /// `next` and the application must outlive this.
@@ -41,12 +42,12 @@ class tolerating_runner final : public filtering_runner {
     }
 
    private:
-    /// Asks for the times of the deviations where one of them can make a node faulty.
     [[nodiscard]] std::vector<trial_request> with_times(std::span<const trial_request>) const;
     sink filtered(std::span<const trial_request>, const sink& callback) override;
 
     /// A failure that needs more faulty nodes at sites does not need more by steps.
     struct limits {
+        std::size_t tolerance = 0;
         fault_overlap of_steps;
         fault_overlap of_all;
     };

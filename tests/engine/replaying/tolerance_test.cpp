@@ -15,6 +15,7 @@ application cluster() {
     offer->changed_node = [](const command& it) {
         return it.name == "replace" ? std::optional(node_id(it.arguments.at(0))) : std::nullopt;
     };
+    offer->ready_step = command{.node = {}, .name = "ready", .arguments = {}};
     app.cluster_offer = offer;
     return app;
 }
@@ -23,7 +24,7 @@ schedule steps(const std::string& lines) { return test::schedule_of("app process
 
 std::pair<int, int> overlap(const std::string& lines) {
     const fault_overlap result = overlap_of(cluster(), steps(lines));
-    return {result.lasting, result.unready};
+    return {result.lasting, result.spans.size()};
 }
 
 TEST(overlap_of, a_node_is_unready_until_a_step_waits_for_it) {
@@ -61,7 +62,7 @@ trial_report timed(const std::vector<int>& step_times, const std::vector<int>& d
 
 std::pair<int, int> overlap(const std::string& lines, const trial_report& report) {
     const fault_overlap result = overlap_of(cluster(), steps(lines), report);
-    return {result.lasting, result.unready};
+    return {result.lasting, result.spans.size()};
 }
 
 const std::string two_kills = "kill n1 at write log #1 for 2s\nkill n2 at write log #1 for 2s\n";
@@ -108,6 +109,26 @@ TEST(overlap_of, reads_do_not_wait_for_a_node_whose_fault_begins_during_them) {
     EXPECT_EQ(
         overlap("reads\nfault kill n2\nkill n1 at write log #1 for 1s", timed({0, 3, 3}, {1})),
         std::pair(1, 2));
+}
+
+TEST(overlap_of, a_step_that_a_fault_has_cut_short_has_not_waited_for_the_servers) {
+    const std::string waits = "wait 4s\nready\n" + two_kills;
+    EXPECT_EQ(overlap(waits, timed({0, 4, 5}, {1, 5})), std::pair(1, 2));
+    EXPECT_EQ(overlap(waits, timed({0, 4, 5}, {1, 6})), std::pair(1, 1));
+}
+
+TEST(tolerating_runner, faults_without_a_step_that_waits_keep_their_distance) {
+    const schedule input = steps(two_kills);
+    const auto verdict_in = [&](const application& app, int second) {
+        function_runner next([&](const schedule&) { return timed({0}, {1, second}); });
+        tolerating_runner trials(next, app, fault_plan{}, input, timed({0}, {11, 20}));
+        return trials.run_one({&input, {}}).verdict;
+    };
+    EXPECT_EQ(verdict_in(cluster(), 9), verdict::holds);
+    EXPECT_EQ(verdict_in(cluster(), 10), verdict::violated);
+    application without_ready_lines = cluster();
+    without_ready_lines.cluster_offer = std::make_shared<cluster_offer>();
+    EXPECT_EQ(verdict_in(without_ready_lines, 9), verdict::violated);
 }
 
 TEST(tolerating_runner, faults_at_sites_may_not_come_closer_than_in_the_first_failure) {
