@@ -209,11 +209,16 @@ class failure_search {
                 ? !names_request(app_, result.replayed)
                 : !reductions_.redraw_faults(app_, result, redrawn_failure(), trials_, budget))
             return;
-        const traced_trial traced = [this](const schedule& it) { return run_traced(it); };
+        std::size_t earlier_failures = 0;
+        const traced_trial traced = [&](const schedule& it) {
+            earlier_failures = other_failures_.size();
+            return run_traced(it);
+        };
+        const auto forget_last = [&] { other_failures_.resize(earlier_failures); };
         stored_failure moved = stored_;
         moved.schedule = by_packets(result.replayed);
         neighbourhood_outcome found =
-            nearby::search_within(budget, app_, moved, traced, options_.traced_ahead);
+            nearby::search_within(budget, app_, moved, traced, options_.traced_ahead, forget_last);
         if (fails_differently && !found.failing) return;
         result.neighbours += found.neighbours;
         result.undecided += found.undecided;

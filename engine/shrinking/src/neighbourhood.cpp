@@ -119,7 +119,8 @@ bool is_same_place(std::span<const landmark> one, std::span<const landmark> othe
 class neighbourhood_search {
    public:
     neighbourhood_search(const application& app, const stored_failure& stored,
-                         const traced_trial& trial, work_budget& budget, trial_lookahead* workers)
+                         const traced_trial& trial, work_budget& budget, trial_lookahead* workers,
+                         std::function<void()> on_overlap)
         : app_(app),
           moves_among_events_(
               reductions_of(app).scope_near(app, stored.schedule).moves_among_events),
@@ -128,6 +129,7 @@ class neighbourhood_search {
           trial_(trial),
           budget_(budget),
           workers_(workers),
+          on_overlap_(std::move(on_overlap)),
           order_(decode_points(stored.landmarks, points_.all().size())),
           has_landmarks_(!order_.empty()) {}
 
@@ -416,13 +418,15 @@ class neighbourhood_search {
                               std::count(report.met.begin(), report.met.end(), false) == 0;
         if (report.verdict == verdict::holds) {
             if (is_whole && !result_.fitting) result_.fitting = described();
+        } else if (report.violation && report.violation->property == expected_.property &&
+                   adds_overlap(values, run)) {
+            ++result_.overlapping;
+            if (on_overlap_) on_overlap_();
         } else if (!report.violation || !same_failure(*report.violation, expected_)) {
             ++result_.undecided;
             if (is_whole && report.verdict == verdict::violated && !result_.failing_differently &&
                 replaces_stored(values, run))
                 result_.failing_differently = described();
-        } else if (adds_overlap(values, run)) {
-            ++result_.overlapping;
         } else {
             result_.failing = described();
         }
@@ -456,6 +460,33 @@ class neighbourhood_search {
             if (here && each.begins_fault && here->time < last_end) return true;
             if (here && each.ends_fault) last_end = std::max(last_end, here->time);
         }
+        return meets_recovery(values, run);
+    }
+
+    /// Whether a step no longer waits for one node's recovery before the fault of another.
+    [[nodiscard]] bool meets_recovery(const variant& values, const marked_run& run) const {
+        const point* last_fault = nullptr;
+        duration last_change{0};
+        std::optional<duration> ready;  // the maximum if the step has come before that change
+        for (std::size_t place = 0; place < order_.size(); ++place) {
+            const point& each = point_at(place);
+            const auto here = points_.position_of(each, values, run);
+            if (!here) continue;
+            if (each.begins_fault) {
+                // A fault at a site cuts the step short, and so has the time of its end.
+                const duration margin{each.kind == point::form::site ? 1 : 0};
+                if (ready && each.focus != last_fault->focus && here->time - margin < *ready)
+                    return true;
+                last_fault = &each;
+                ready.reset();
+            }
+            if (each.begins_fault || each.ends_fault)
+                last_change = std::max(last_change, here->time);
+            if (!each.precedes_readiness || last_fault == nullptr) continue;
+            const auto end = points_.end_of_next_step(each, values, run);
+            ready = std::min(ready.value_or(duration::max()),
+                             end && here->time >= last_change ? end->time : duration::max());
+        }
         return false;
     }
 
@@ -466,6 +497,7 @@ class neighbourhood_search {
     const traced_trial& trial_;
     work_budget& budget_;
     trial_lookahead* workers_;            // may be null
+    std::function<void()> on_overlap_;    // may be null
     std::vector<described_point> order_;  // as in the stored run, or else in the first one
     bool has_landmarks_;
     // Of the run of the stored schedule.
@@ -482,8 +514,8 @@ class neighbourhood_search {
 
 neighbourhood_outcome search_within(work_budget& budget, const application& app,
                                     const stored_failure& stored, const traced_trial& trial,
-                                    trial_lookahead* workers) {
-    return neighbourhood_search(app, stored, trial, budget, workers).run();
+                                    trial_lookahead* workers, std::function<void()> on_overlap) {
+    return neighbourhood_search(app, stored, trial, budget, workers, std::move(on_overlap)).run();
 }
 
 }  // namespace detail::nearby

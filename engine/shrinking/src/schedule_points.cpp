@@ -7,6 +7,7 @@
 #include <partita/text/assert.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/trials/host_names.hpp>
+#include <partita/trials/supervision.hpp>
 
 #include "reductions.hpp"
 
@@ -18,6 +19,11 @@ std::optional<duration> idle_time_of(const application& app, const step& each) {
     if (const auto* const wait = std::get_if<wait_step>(&each)) return wait->duration;
     const auto* const call = std::get_if<command>(&each);
     return call == nullptr ? std::nullopt : reductions_of(app).idle_time_of(app, *call);
+}
+
+bool awaits_readiness(const step& each) {
+    const auto* const call = std::get_if<command>(&each);
+    return call != nullptr && (call->name == ready_step_name || call->name == verify_command);
 }
 
 }  // namespace
@@ -61,6 +67,8 @@ void schedule_points::add_gap(step_range range, duration length) {
         if (gap.begins_fault) gap.focus = fault->faulty();
         add_targets(gap.focus);
     }
+    gap.precedes_readiness =
+        range.last < stored_.steps.size() && awaits_readiness(stored_.steps[range.last]);
     gaps_.push_back(range);
     original_.gaps.push_back(length);
     points_.push_back(std::move(gap));
@@ -152,6 +160,12 @@ std::optional<position> schedule_points::position_of(const point& place, const v
     const auto site = line ? run.at_deviation(line->site) : std::nullopt;
     if (!site || place.kind != point::form::length) return site;
     return run.before_time(site->time + length_of(place, values));
+}
+
+std::optional<position> schedule_points::end_of_next_step(const point& gap, const variant& values,
+                                                          const marked_run& run) const {
+    if (gap.index >= values.last_gap.value_or(SIZE_MAX)) return std::nullopt;
+    return run.before_step(steps_through(values, gap.index).size() + 1);
 }
 
 duration length_of(const point& place, const variant& values) {

@@ -22,6 +22,7 @@ struct point {
     node_focus focus{};
     bool begins_fault = false;
     bool ends_fault = false;
+    bool precedes_readiness = false;  ///< a gap before a step that waits for the servers
 
     [[nodiscard]] bool is_timed() const { return kind == form::gap || kind == form::length; }
 };
@@ -54,6 +55,9 @@ class schedule_points {
     /// Returns where the point is in a run of the variant, or nullopt if it was not reached.
     [[nodiscard]] std::optional<position> position_of(const point&, const variant&,
                                                       const marked_run&) const;
+    /// Returns where the step after a gap has ended, in the same way.
+    [[nodiscard]] std::optional<position> end_of_next_step(const point& gap, const variant&,
+                                                           const marked_run&) const;
 
    private:
     /// The stored steps from `first` to before `last`, which only let time pass.

@@ -215,6 +215,21 @@ class Fixes(HidingCase):
         self.assert_hides("overlapping-neighbour", "whose faults overlap", "regress",
                           "--neighbours=25", codes=(0, INCONCLUSIVE))
 
+    def test_a_fix_that_still_fails_if_a_fault_meets_a_recovery(self):
+        def client(condition):
+            write("client.sh", "up() { read -t 1 < /dev/tcp/$1/7; }", "for _ in {1..12}; do",
+                  "up a; a=$?; up b; b=$?; ((a_total += a, b_total += b))",
+                  f"(({condition})) && exit 3; sleep 1; done")
+        write("db.pl", "sleep 3;", LISTENER)
+        self.cluster("node a: perl db.pl", "node b: perl db.pl", "client: bash client.sh",
+                     *(f"ready {it}: bash -c 'read < /dev/tcp/127.0.0.1/7'" for it in "ab"))
+        client("a_total && b_total")
+        self.stored(write("a.schedule", "app processes cluster=a.cluster", "wait 1500ms", "ready",
+                          "wait 1s", "fault kill b", "restart a at receive c1 -> a tcp_connect #2"))
+        client("a && b")
+        self.assert_hides("overlapping-neighbour", "whose faults overlap", "regress",
+                          "--neighbours=25", codes=(0, INCONCLUSIVE))
+
     def test_a_failure_that_the_base_has_too(self):
         for checkout in ".", "base":
             write(f"{checkout}/test.sh", "exit 3")

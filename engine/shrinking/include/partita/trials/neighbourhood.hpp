@@ -96,7 +96,7 @@ struct neighbourhood_outcome {
     std::size_t trials = 0;
     std::size_t neighbours = 0;  ///< the schedules among them that differ from the stored one
     std::size_t undecided = 0;   ///< neighbours that were inconclusive or failed in another way
-    /// Neighbours that failed as expected, but with faults that overlap and did not before.
+    /// Neighbours that violated the expected property with faults that overlap and did not before.
     std::size_t overlapping = 0;
     /// Fails in another way, and takes the place of the stored schedule: its faults follow the
     /// landmarks or meet their sites, and the stored ones no longer do.
