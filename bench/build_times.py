@@ -1,11 +1,13 @@
 """What tools/run costs at HEAD and at another commit, and how fast their trials are."""
 
 import argparse
+import json
 import os
 import resource
 import statistics
 import subprocess
 import tempfile
+from collections.abc import Iterator
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[1]
@@ -43,30 +45,38 @@ def search(checkout: Path, line: str) -> float:
                       checkout, VIOLATED)
 
 
-def report(name: str, turns: list[list[float]]) -> None:
-    other, head = (statistics.median(it) for it in zip(*turns))
-    print(f"| {name} | {head:.2f} s | {other:.2f} s | {head / other:.2f} |", flush=True)
+def turns_in(checkouts: list[Path], rounds: int) -> Iterator[tuple[str, list[list[float]]]]:
+    """Each turn has the seconds of each checkout. Searches are only of use in a comparison."""
+    runs = [[first_run(it) for it in checkouts] for _ in range(rounds)]
+    yield "`tools/run`", runs
+    rest = [seconds_of(["./tools/partita", "--version"], it) for it in checkouts]
+    yield "with the whole program", [[a + b for a, b in zip(it, rest)] for it in runs]
+    for line in SEARCHES if len(checkouts) > 1 else ():
+        yield (f"`{line.replace(f'{ROOT}/', '')}`",
+               [[search(it, line) for it in checkouts] for _ in range(SEARCH_ROUNDS)])
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(prog="tools/bench build", description=__doc__)
-    parser.add_argument("commit")
+    parser.add_argument("commit", nargs="?", help="default: no comparison")
     parser.add_argument("--rounds", type=int, default=1, choices=range(1, 10), metavar="N")
+    parser.add_argument("--json", action="store_true")
     arguments = parser.parse_args()
+    commits = ["HEAD", *filter(None, [arguments.commit])]
+    figures = {}
     with tempfile.TemporaryDirectory() as folder:
-        checkouts = [Path(folder, "other"), Path(folder, "head")]
-        for checkout, commit in zip(checkouts, (arguments.commit, "HEAD")):
+        checkouts = [Path(folder, name) for name in ("head", "other")[:len(commits)]]
+        for checkout, commit in zip(checkouts, commits):
             subprocess.run(["git", "clone", "--quiet", ROOT, checkout], check=True)
             if subprocess.run(["git", "-C", checkout, "checkout", "--quiet", commit]).returncode:
                 parser.error(f"expected a commit, found {commit}")
-        print(f"| processor time | HEAD | {arguments.commit} | ratio |\n|---|---|---|---|")
-        runs = [[first_run(it) for it in checkouts] for _ in range(arguments.rounds)]
-        report("`tools/run`", runs)
-        rest = [seconds_of(["./tools/partita", "--version"], it) for it in checkouts]
-        report("with the whole program", [[a + b for a, b in zip(it, rest)] for it in runs])
-        for line in SEARCHES:
-            report(f"`{line.replace(f'{ROOT}/', '')}`",
-                   [[search(it, line) for it in checkouts] for _ in range(SEARCH_ROUNDS)])
+        for name, turns in turns_in(checkouts, arguments.rounds):
+            head, *others = figures[name] = [round(statistics.median(it), 2) for it in zip(*turns)]
+            if not arguments.json:
+                print(f"{name}: {head} s", *(f"{it} s at {commits[1]}, ratio {head / it:.2f}"
+                                             for it in others), sep="; ", flush=True)
+    if arguments.json:
+        print(json.dumps(figures))
 
 
 if __name__ == "__main__":

@@ -55,6 +55,10 @@ def best_variants_in(report: dict[str, Any]) -> dict[str, Any]:
             for row in report["sockets"]["rows"]}
 
 
+def with_few_digits(report: Any) -> Any:
+    return json.loads(json.dumps(report), parse_float=lambda it: round(float(it), 2))
+
+
 def median_of_three(arguments: str, rows: str) -> Benchmark:
     return Benchmark(arguments, medians_in, f"BENCHMARK_REPETITIONS=3 BENCHMARK_FILTER='{rows}'")
 
@@ -63,6 +67,12 @@ BENCHMARKS = {
     "bugs": Benchmark("bugs --floor --seeds 1", shares_in),
     "alarms": Benchmark("alarms", outcomes_in),
     "misses": Benchmark("misses"),
+    "base": Benchmark("bugs --changes 12 --judge base", with_few_digits),
+    "regress": Benchmark("bugs --changes 12 --judge regress", with_few_digits),
+    "waits": Benchmark("waits --seeds 1 --part wait --only 'redis|shop|etcd'", with_few_digits),
+    "sizes": Benchmark("waits --seeds 1 --part disk --part machines", with_few_digits),
+    "jobs": Benchmark("waits --seeds 1 --part jobs", with_few_digits),
+    "build": Benchmark("build"),
     "speed": Benchmark("bugs --public --speed --budget 30"),
     "suites": Benchmark("suites"),
     "crash-test": Benchmark("crash-test"),

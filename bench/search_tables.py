@@ -60,6 +60,17 @@ def planted_bugs() -> Iterator[Row]:
                  for it in (marked(own[part], own[part] < other[part]), other[part]))]
 
 
+def changes() -> Iterator[Row]:
+    titles = {"equal symptoms": "a second bug with the symptom of the open one",
+              "other symptoms": "a second bug with another symptom", "innocent": "innocent"}
+    yield ["judge", "change", "changes", "fail", "inconclusive", "median, s on the clock",
+           "at most"]
+    for judge, command in ("base", "`explore --base`"), ("regress", "`regress`"):
+        for it in figures_of(judge):
+            yield [command, titles[it["sort"]], it["changes"], it["failing"], it["inconclusive"],
+                   round(it["seconds_median"]), round(it["seconds_max"])]
+
+
 def false_alarms() -> Iterator[Row]:
     outcomes = {"silent": "no alarm", "real": "real defect", "false": "false alarm",
                 "inconclusive": "inconclusive"}

@@ -15,6 +15,36 @@ def rate_of(benchmark: str, row: str) -> float:
     return float(figures_of(benchmark)[row]["items_per_second"])
 
 
+def waits() -> Iterator[Row]:
+    yield ["", "trials", "lines", "similar schedules", "`regress` says", "`explore`", "`why`",
+           "`regress`", "all"]
+    for name, _, *cells in figures_of("waits")["wait"][1:]:
+        yield [name.removesuffix(", this"), *cells[:4], *map(rounded, cells[4:])]
+
+
+def sizes() -> Iterator[Row]:
+    yield ["a trial", "ms"]
+    heading, cells = figures_of("sizes")["disk"]
+    for size, cost in zip(heading[2:4], cells[2:]):
+        yield [f"with a kill or a power loss, after a set-up that has written {size[:-1]} "
+               f"{size[-1]}B", rounded(cost)]
+    heading, cells = figures_of("sizes")["machines"]
+    for count, cost in zip(heading[2:], cells[2:]):
+        yield [f"of a default search, for each of {count} machines", rounded(cost)]
+
+
+def jobs() -> Iterator[Row]:
+    yield ["", "one job, s", "two jobs, s", "speed-up", "processor time of 16 jobs, against one"]
+    for name, _, one, two, speed_up, *_, ratio in figures_of("jobs")["jobs"][1:]:
+        yield [name.removesuffix(", this"), rounded(one), rounded(two), speed_up, ratio]
+
+
+def build_times() -> Iterator[Row]:
+    yield ["", "processor time, s"]
+    for name, [seconds] in figures_of("build").items():
+        yield [name, rounded(seconds)]
+
+
 def search_rates() -> Iterator[Row]:
     yield ["", "trials per second", "operations of clients per second"]
     for name, [rates] in figures_of("speed").items():
