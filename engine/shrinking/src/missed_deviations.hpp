@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <utility>
-#include <vector>
 
 #include <partita/schedules/schedule.hpp>
 #include <partita/schedules/trial.hpp>
@@ -11,7 +10,7 @@ namespace partita::detail {
 
 /// Removes the deviations that a trial has not met, and their entries in its report.
 inline void drop_missed_deviations(schedule& input, trial_report& report) {
-    std::vector<duration>& times = report.tally.timeline.deviation_times;
+    auto& times = report.tally.timeline.deviation_times;
     auto all_lines = std::exchange(input.deviations, {});
     const auto all_times = std::exchange(times, {});
     const auto ordinals = std::exchange(report.fixed_ordinals, {});
