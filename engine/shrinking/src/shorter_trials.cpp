@@ -4,6 +4,7 @@
 #include <bit>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -81,6 +82,12 @@ schedule with_waits_within(const application& app, schedule input, duration most
     return input;
 }
 
+bool shares_site(const schedule& input) {
+    std::set<site_label> sites;
+    return !std::ranges::all_of(input.deviations,
+                                [&](const deviation& it) { return sites.insert(it.site).second; });
+}
+
 class trial_cutter {
    public:
     explicit trial_cutter(shrink_state& state)
@@ -96,6 +103,7 @@ class trial_cutter {
         }
         const schedule whole = current();
         cut_end();
+        if (std::ranges::none_of(current().deviations, has_window)) plain_ = state_.result;
         (void)attempt(with_windows(state_.app, current(), state_.result.report));
         cut_beginning();
         cut_to_count(whole);
@@ -118,6 +126,15 @@ class trial_cutter {
         trial_report& report = state_.result.report;
         state_.result.smallest = with_fixed_ordinals(current(), report);
         report.fixed_ordinals.clear();
+    }
+
+    /// Windows can bring several lines to one site. With ordinals, they lose their order, and equal
+    /// ones become one.
+    void confirm_ordinals() {
+        if (!plain_ || !shares_site(current()) || reducer_.try_candidate(canonical(current())))
+            return;
+        state_.result.smallest = std::move(plain_->smallest);
+        state_.result.report = std::move(plain_->report);
     }
 
    private:
@@ -160,7 +177,9 @@ class trial_cutter {
             !attempted_.insert(to_text(candidate)).second || !reducer_.try_candidate(candidate))
             return false;
         shrink_outcome& failure = state_.result;
-        if (failure.report.tally.timeline.deviation_times.size() == candidate.deviations.size())
+        // Stalls that the trial has drawn are in the schedule now, but not in the report.
+        if (failure.report.tally.timeline.deviation_times.size() ==
+            failure.smallest.deviations.size())
             drop_missed_deviations(failure.smallest, failure.report);
         return true;
     }
@@ -310,6 +329,7 @@ class trial_cutter {
 
     shrink_state& state_;
     reducer reducer_;
+    std::optional<shrink_outcome> plain_;  // the last without windows
     std::set<std::string> attempted_;
     std::uint64_t earlier_work_ = 0;
 };
@@ -450,6 +470,7 @@ void shorten_trial(shrink_state& state) {
         throw;
     }
     cutter.fix_ordinals();
+    cutter.confirm_ordinals();
     state.start = state.result.smallest;
 }
 

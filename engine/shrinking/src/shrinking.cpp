@@ -100,7 +100,10 @@ void run_tidying_passes(detail::shrink_state& state) try {
 }  // namespace
 
 void detail::remove_and_weaken(shrink_state& state) {
-    state.result = shrink(state.start, state.trials, state.steps);
+    shrink_outcome smaller = shrink(state.start, state.trials, state.steps);
+    // The start has packets in place of requests, which can make it another trial.
+    if (smaller.report.violation || state.start == state.result.smallest)
+        state.result = std::move(smaller);
 }
 
 shrunk_failure shrink_failure(const application& app, const schedule& failing, runner& trials,

@@ -3,6 +3,7 @@
 
 #include <partita/faults/kind.hpp>
 #include <partita/trials/neighbourhood.hpp>
+#include <reductions.hpp>
 #include <work_budget.hpp>
 
 #include "greeting_application.hpp"
@@ -38,6 +39,24 @@ TEST(shrink_failure, removes_a_seed_unless_the_user_has_set_it) {
     EXPECT_EQ(shrink_failure(app, failing, trials, {.plan = plan, .fixed_parameters = {"seed"}})
                   .result.smallest,
               schedule_of("omit n1 -> n2 farewell #1", "seed=5"));
+}
+
+TEST(remove_and_weaken, keeps_the_failure_if_its_start_holds) {
+    const application app = greetings();
+    local_runner trials(app);
+    const schedule failing = schedule_of("omit n1 -> n2 farewell #1");
+    const failure_shrink_options options;
+    const traced_trial traced;
+    partita::detail::shrink_state state{
+        .app = app,
+        .options = options,
+        .trials = trials,
+        .traced = traced,
+        .result = {.smallest = failing, .report = trials.run_one({&failing, {}, wanted::sites})}};
+    state.start = schedule_of("omit n1 -> n2 greeting #1");
+    partita::detail::remove_and_weaken(state);
+    EXPECT_EQ(state.result.smallest, failing);
+    EXPECT_EQ(state.result.report.verdict, verdict::violated);
 }
 
 TEST(shrink_failure, a_number_of_trials_limits_all_stages_together) {
