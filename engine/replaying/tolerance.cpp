@@ -108,8 +108,11 @@ class faulty_nodes {
         std::set<node_id> nodes;
         const auto note = [&](const std::vector<node_id>& faulty, duration end) {
             nodes.insert(faulty.begin(), faulty.end());
-            for (const node_id each : faulty)
-                unready_[each] = std::max(unready_[each], std::min(end, now_));
+            for (const node_id each : faulty) {
+                // The times of a set-up are negative.
+                duration& last = unready_.try_emplace(each, duration::min()).first->second;
+                last = std::max(last, std::min(end, now_));
+            }
         };
         for (const read_fault& each : open_) note(each.faulty(), now_);
         for (const site_fault& each : at_sites_) note(each.nodes, each.end);
@@ -203,7 +206,7 @@ tolerating_runner::tolerating_runner(runner& next, const application& app,
     : filtering_runner(next), app_(app) {
     if (!plan || plan->allows_full_stop || !app.file) return;
     limits_ = {plan->tolerance, overlap_of(app, failing), overlap_of(app, failing, report)};
-    // Without `ready` lines, a node has no recovery that needs time.
+    // Where a search has no step that waits for the servers, it expects no time of recovery.
     if (app.cluster_offer ? !app.cluster_offer->ready_step : app.prologue == nullptr)
         std::ranges::fill(limits_->of_all.spans, duration{0});
 }

@@ -51,6 +51,7 @@ class acknowledging_runner final : public filtering_runner {
 struct reduction {
     const application& app;
     runner& trials;
+    runner& unfiltered;  ///< for questions about the result, whose answers are no candidates
     const delay_screen& delays;
     const reduction_options& options;
     const shrink_outcome before;
@@ -135,7 +136,7 @@ void keep_race(reduction& state) {
 void try_kills(reduction& state) {
     if (!state.by_packets) return;
     state.result.power_loss = power_loss_of(state.app, *state.by_packets,
-                                            state.result.shrunk.report.verdict, state.trials);
+                                            state.result.shrunk.report.verdict, state.unfiltered);
 }
 
 /// Two races in one suite can fail two tests in one trial, which is no third bug. If a stall is
@@ -180,6 +181,7 @@ reduced_failure run_passes(const application& app, shrink_outcome failure, runne
                                  failure.report);
     reduction state{.app = app,
                     .trials = tolerating,
+                    .unfiltered = trials,
                     .delays = delays,
                     .options = options,
                     .before = std::move(failure)};

@@ -117,6 +117,11 @@ TEST(overlap_of, a_step_that_a_fault_has_cut_short_has_not_waited_for_the_server
     EXPECT_EQ(overlap(waits, timed({0, 4, 5}, {1, 6})), std::pair(1, 1));
 }
 
+TEST(overlap_of, faults_in_a_set_up_have_their_distance) {
+    const std::vector<duration> spans{duration{0}, std::chrono::seconds(4)};
+    EXPECT_EQ(overlap_of(cluster(), steps(two_kills), timed({0}, {-9, -3})).spans, spans);
+}
+
 TEST(tolerating_runner, faults_without_a_step_that_waits_keep_their_distance) {
     const schedule input = steps(two_kills);
     const auto verdict_in = [&](const application& app, int second) {
