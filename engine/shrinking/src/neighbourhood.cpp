@@ -465,27 +465,34 @@ class neighbourhood_search {
 
     /// Whether a step no longer waits for one node's recovery before the fault of another.
     [[nodiscard]] bool meets_recovery(const variant& values, const marked_run& run) const {
-        const point* last_fault = nullptr;
+        node_focus recovering;
         duration last_change{0};
-        std::optional<duration> ready;  // the maximum if the step has come before that change
+        // When that node is ready again. It counts from the next gap on: in the stored run, an
+        // earlier site may have been met during the step.
+        std::optional<duration> pending;
+        std::optional<duration> ready;
         for (std::size_t place = 0; place < order_.size(); ++place) {
             const point& each = point_at(place);
             const auto here = points_.position_of(each, values, run);
+            const bool is_gap = each.kind == point::form::gap;
+            if (is_gap && pending) ready = std::min(ready.value_or(*pending), *pending);
             if (!here) continue;
-            if (each.begins_fault) {
+            if (each.begins_fault && !each.victims.empty()) {
                 // A fault at a site cuts the step short, and so has the time of its end.
-                const duration margin{each.kind == point::form::site ? 1 : 0};
-                if (ready && each.focus != last_fault->focus && here->time - margin < *ready)
+                if (ready && each.victims != recovering &&
+                    (is_gap ? here->time < *ready : here->time <= *ready))
                     return true;
-                last_fault = &each;
-                ready.reset();
+                recovering = each.victims;
+                pending = ready = std::nullopt;
             }
-            if (each.begins_fault || each.ends_fault)
+            if (!each.victims.empty() || (is_gap && each.ends_fault))
                 last_change = std::max(last_change, here->time);
-            if (!each.precedes_readiness || last_fault == nullptr) continue;
+            if (!each.precedes_readiness || recovering.empty()) continue;
             const auto end = points_.end_of_next_step(each, values, run);
-            ready = std::min(ready.value_or(duration::max()),
-                             end && here->time >= last_change ? end->time : duration::max());
+            // If the step has come too early or late, the first start shows how long it takes.
+            const duration expected = last_change + run.before_step(0).value_or(position{}).time;
+            const bool has_waited = end && last_change <= here->time && here->time <= expected;
+            pending = has_waited ? end->time : expected;
         }
         return false;
     }

@@ -65,6 +65,7 @@ void schedule_points::add_gap(step_range range, duration length) {
         gap.ends_fault = fault->ends || fault->nodes().empty();
         gap.begins_fault = !gap.ends_fault;
         if (gap.begins_fault) gap.focus = fault->faulty();
+        if (row_of(fault->kind).makes_faulty) gap.victims = gap.focus;
         add_targets(gap.focus);
     }
     gap.precedes_readiness =
@@ -78,15 +79,21 @@ void schedule_points::add_deviation(std::size_t index) {
     const deviation& line = stored_.deviations[index];
     original_.deviations.emplace_back(line);
     const std::string& label = line.site.text();
-    add_targets({node_id(line.site.parts().node())});
+    const node_focus target{node_id(line.site.parts().node())};
+    add_targets(target);
+    const auto action = parse_action(line);
+    const node_focus victims =
+        action && action->form->at_node() && row_of(action->kind).makes_faulty ? target
+                                                                               : node_focus{};
     points_.push_back({.kind = point::form::site,
                        .index = index,
                        .focus = {event_node_of(label)},
-                       .begins_fault = true});
-    const auto action = parse_action(line);
+                       .begins_fault = true,
+                       .victims = victims});
     if (!action || line.arguments.empty()) return;
     if (action->form->argument == fault_word::time) {
-        points_.push_back({.kind = point::form::length, .index = index, .ends_fault = true});
+        points_.push_back(
+            {.kind = point::form::length, .index = index, .ends_fault = true, .victims = victims});
     } else if (line.arguments.back().starts_with('#')) {
         points_.push_back({.kind = point::form::awaited, .index = index});
     }

@@ -22,6 +22,7 @@ struct point {
     node_focus focus{};
     bool begins_fault = false;
     bool ends_fault = false;
+    node_focus victims{};             ///< the nodes that its fault makes faulty
     bool precedes_readiness = false;  ///< a gap before a step that waits for the servers
 
     [[nodiscard]] bool is_timed() const { return kind == form::gap || kind == form::length; }
