@@ -23,6 +23,9 @@ target_link_options(partita_download_launcher PRIVATE -static)
 set_target_properties(partita_download_launcher PROPERTIES OUTPUT_NAME launcher)
 partita_set_build_options(partita_download_launcher STRICT)
 
+foreach(part program launcher)
+    target_link_options(partita_download_${part} PRIVATE LINKER:--gc-sections)
+endforeach()
 set_target_properties(partita_download_program partita_download_launcher
                       PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/download)
 # The program writes the manual page.

@@ -60,6 +60,8 @@ class Contents(DownloadCase):
         self.assertIn("libc.so.6", libraries)
         self.assertEqual(libraries - {Path(it).name for it in listed}, set())
         self.assertEqual({it.stem for it in licences.glob("*.txt")}, set(packages))
+        for file in licences.glob("libboost*.txt"):
+            self.assertIn("Boost Software License - Version 1.0", file.read_text())
 
     def test_its_name_has_the_version(self):
         version = self.output([unpack(self.folder) / "bin/partita", "--version"])
