@@ -63,12 +63,10 @@ def planted_bugs() -> Iterator[Row]:
 def changes() -> Iterator[Row]:
     titles = {"equal symptoms": "a second bug with the symptom of the open one",
               "other symptoms": "a second bug with another symptom", "innocent": "innocent"}
-    yield ["judge", "change", "changes", "fail", "inconclusive", "median, s on the clock",
-           "at most"]
-    for judge, command in ("base", "`explore --base`"), ("regress", "`regress`"):
-        for it in figures_of(judge):
-            yield [command, titles[it["sort"]], it["changes"], it["failing"], it["inconclusive"],
-                   round(it["seconds_median"]), round(it["seconds_max"])]
+    yield ["change", "changes", "blocked", "inconclusive", "median, s on the clock", "at most"]
+    for it in figures_of("base"):
+        yield [titles[it["sort"]], it["changes"], it["failing"], it["inconclusive"],
+               round(it["seconds_median"]), round(it["seconds_max"])]
 
 
 def false_alarms() -> Iterator[Row]:

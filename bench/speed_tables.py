@@ -39,12 +39,6 @@ def jobs() -> Iterator[Row]:
         yield [name.removesuffix(", this"), rounded(one), rounded(two), speed_up, ratio]
 
 
-def build_times() -> Iterator[Row]:
-    yield ["", "processor time, s"]
-    for name, [seconds] in figures_of("build").items():
-        yield [name, rounded(seconds)]
-
-
 def search_rates() -> Iterator[Row]:
     yield ["", "trials per second", "operations of clients per second"]
     for name, [rates] in figures_of("speed").items():

@@ -20,7 +20,8 @@ TABLES: dict[str, Callable[[], Iterator[Row]]] = {
         search_tables.flaky_tests, speed_tables.search_rates, speed_tables.system_calls,
         speed_tables.suite_trials, speed_tables.crash_states, speed_tables.histories,
         speed_tables.exhaustive_searches, speed_tables.messages, speed_tables.actor_memory,
-        speed_tables.sockets, speed_tables.commits)}
+        speed_tables.sockets, speed_tables.commits, search_tables.changes, speed_tables.waits,
+        speed_tables.sizes, speed_tables.jobs)}
 
 
 def format_table(rows: Iterator[Row]) -> str:
