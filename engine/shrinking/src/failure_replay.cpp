@@ -1,6 +1,7 @@
 // The stages of a replay of a stored failure, and their one budget.
 
 #include <algorithm>
+#include <map>
 #include <span>
 #include <utility>
 
@@ -209,16 +210,22 @@ class failure_search {
                 ? !names_request(app_, result.replayed)
                 : !reductions_.redraw_faults(app_, result, redrawn_failure(), trials_, budget))
             return;
-        std::size_t earlier_failures = 0;
+        std::map<std::string, std::size_t> failure_indexes;  // by schedule
         const traced_trial traced = [&](const schedule& it) {
-            earlier_failures = other_failures_.size();
-            return run_traced(it);
+            const std::size_t count = other_failures_.size();
+            outcome report = run_traced(it);
+            if (other_failures_.size() > count) failure_indexes[to_text(it)] = count;
+            return report;
         };
-        const auto forget_last = [&] { other_failures_.resize(earlier_failures); };
+        const auto forget = [&](const schedule& it) {
+            if (const auto entry = failure_indexes.extract(to_text(it)))
+                other_failures_.erase(other_failures_.begin() +
+                                      static_cast<std::ptrdiff_t>(entry.mapped()));
+        };
         stored_failure moved = stored_;
         moved.schedule = by_packets(result.replayed);
         neighbourhood_outcome found =
-            nearby::search_within(budget, app_, moved, traced, options_.traced_ahead, forget_last);
+            nearby::search_within(budget, app_, moved, traced, options_.traced_ahead, forget);
         if (fails_differently && !found.failing) return;
         result.neighbours += found.neighbours;
         result.undecided += found.undecided;

@@ -33,6 +33,7 @@
 #include <partita/schedules/codec.hpp>
 #include <partita/text/number.hpp>
 
+#include "fault_distances.hpp"
 #include "neighbour_search.hpp"
 #include "placements.hpp"
 #include "reductions.hpp"
@@ -120,7 +121,7 @@ class neighbourhood_search {
    public:
     neighbourhood_search(const application& app, const stored_failure& stored,
                          const traced_trial& trial, work_budget& budget, trial_lookahead* workers,
-                         std::function<void()> on_overlap)
+                         std::function<void(const schedule&)> on_overlap)
         : app_(app),
           moves_among_events_(
               reductions_of(app).scope_near(app, stored.schedule).moves_among_events),
@@ -197,6 +198,12 @@ class neighbourhood_search {
         first_shape_ = summary.shape;
         misses_site_ = std::count(first.met.begin(), first.met.end(), false) != 0;
         is_first_in_place_ = is_in_place(summary);
+        if (has_landmarks_ && points_.has_several_targets()) {
+            std::vector<point> in_order;
+            for (const described_point& each : order_)
+                in_order.push_back(points_.all()[each.index]);
+            distances_.emplace(points_, std::move(in_order), run);
+        }
         extend(points_.original(), summary, 0, 1);
         // An edit can change which random numbers a program draws, and thus its leader.
         const bool has_seed = stored.application.parameters.contains("seed");
@@ -416,16 +423,17 @@ class neighbourhood_search {
         const bool is_whole = !values.last_gap &&
                               input.deviations.size() == values.deviations.size() &&
                               std::count(report.met.begin(), report.met.end(), false) == 0;
+        const bool is_same_property =
+            report.violation && report.violation->property == expected_.property;
         if (report.verdict == verdict::holds) {
             if (is_whole && !result_.fitting) result_.fitting = described();
-        } else if (report.violation && report.violation->property == expected_.property &&
-                   adds_overlap(values, run)) {
+        } else if (is_same_property && adds_overlap(values, run)) {
             ++result_.overlapping;
-            if (on_overlap_) on_overlap_();
+            if (on_overlap_) on_overlap_(input);
         } else if (!report.violation || !same_failure(*report.violation, expected_)) {
             ++result_.undecided;
             if (is_whole && report.verdict == verdict::violated && !result_.failing_differently &&
-                replaces_stored(values, run))
+                replaces_stored(values, run) && (is_same_property || !adds_overlap(values, run)))
                 result_.failing_differently = described();
         } else {
             result_.failing = described();
@@ -444,57 +452,18 @@ class neighbourhood_search {
     /// Whether the variant does to the edited program what the stored schedule no longer does.
     /// Other variants explore, and may meet any other bug of the program.
     [[nodiscard]] bool replaces_stored(const variant& values, const marked_run& run) const {
-        if (adds_overlap(values, run)) return false;
         const bool is_nearest_repair = misses_site_ && !result_.fitting;
         return is_nearest_repair || (!is_first_in_place_ && is_in_place(summary_of(values, run)));
     }
 
-    /// Whether a fault begins before the end of one that it followed in the stored run. The system
-    /// may not be meant to survive both at once.
-    [[nodiscard]] bool adds_overlap(const variant& values, const marked_run& run) const {
-        if (!has_landmarks_ || !points_.has_several_targets()) return false;
-        duration last_end{0};
-        for (std::size_t place = 0; place < order_.size(); ++place) {
-            const point& each = point_at(place);
-            const auto here = points_.position_of(each, values, run);
-            if (here && each.begins_fault && here->time < last_end) return true;
-            if (here && each.ends_fault) last_end = std::max(last_end, here->time);
-        }
-        return meets_recovery(values, run);
-    }
-
-    /// Whether a step no longer waits for one node's recovery before the fault of another.
-    [[nodiscard]] bool meets_recovery(const variant& values, const marked_run& run) const {
-        node_focus recovering;
-        duration last_change{0};
-        // When that node is ready again. It counts from the next gap on: in the stored run, an
-        // earlier site may have been met during the step.
-        std::optional<duration> pending;
-        std::optional<duration> ready;
-        for (std::size_t place = 0; place < order_.size(); ++place) {
-            const point& each = point_at(place);
-            const auto here = points_.position_of(each, values, run);
-            const bool is_gap = each.kind == point::form::gap;
-            if (is_gap && pending) ready = std::min(ready.value_or(*pending), *pending);
-            if (!here) continue;
-            if (each.begins_fault && !each.victims.empty()) {
-                // A fault at a site cuts the step short, and so has the time of its end.
-                if (ready && each.victims != recovering &&
-                    (is_gap ? here->time < *ready : here->time <= *ready))
-                    return true;
-                recovering = each.victims;
-                pending = ready = std::nullopt;
-            }
-            if (!each.victims.empty() || (is_gap && each.ends_fault))
-                last_change = std::max(last_change, here->time);
-            if (!each.precedes_readiness || recovering.empty()) continue;
-            const auto end = points_.end_of_next_step(each, values, run);
-            // If the step has come too early or late, the first start shows how long it takes.
-            const duration expected = last_change + run.before_step(0).value_or(position{}).time;
-            const bool has_waited = end && last_change <= here->time && here->time <= expected;
-            pending = has_waited ? end->time : expected;
-        }
-        return false;
+    [[nodiscard]] bool adds_overlap(const variant& values, const marked_run& run) {
+        return distances_ &&
+               distances_->has_new_overlap(values, run, [this](const schedule& input) {
+                   const outcome report = trial_(input);
+                   budget_.charge(1, report.work);
+                   ++result_.trials;
+                   return marked_run(app_, input, report);
+               });
     }
 
     const application& app_;
@@ -503,10 +472,11 @@ class neighbourhood_search {
     const violation& expected_;
     const traced_trial& trial_;
     work_budget& budget_;
-    trial_lookahead* workers_;            // may be null
-    std::function<void()> on_overlap_;    // may be null
+    trial_lookahead* workers_;                         // may be null
+    std::function<void(const schedule&)> on_overlap_;  // may be null
     std::vector<described_point> order_;  // as in the stored run, or else in the first one
     bool has_landmarks_;
+    std::optional<fault_distances> distances_;  // unless the stored order is unknown
     // Of the run of the stored schedule.
     std::uint64_t first_shape_ = 0;
     bool misses_site_ = false;
@@ -521,7 +491,8 @@ class neighbourhood_search {
 
 neighbourhood_outcome search_within(work_budget& budget, const application& app,
                                     const stored_failure& stored, const traced_trial& trial,
-                                    trial_lookahead* workers, std::function<void()> on_overlap) {
+                                    trial_lookahead* workers,
+                                    std::function<void(const schedule&)> on_overlap) {
     return neighbourhood_search(app, stored, trial, budget, workers, std::move(on_overlap)).run();
 }
 

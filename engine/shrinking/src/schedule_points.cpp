@@ -66,6 +66,7 @@ void schedule_points::add_gap(step_range range, duration length) {
         gap.begins_fault = !gap.ends_fault;
         if (gap.begins_fault) gap.focus = fault->faulty();
         if (row_of(fault->kind).makes_faulty) gap.victims = gap.focus;
+        gap.ends_outage = gap.ends_fault && row_of(fault->kind).makes_faulty;
         add_targets(gap.focus);
     }
     gap.precedes_readiness =
@@ -92,8 +93,10 @@ void schedule_points::add_deviation(std::size_t index) {
                        .victims = victims});
     if (!action || line.arguments.empty()) return;
     if (action->form->argument == fault_word::time) {
-        points_.push_back(
-            {.kind = point::form::length, .index = index, .ends_fault = true, .victims = victims});
+        points_.push_back({.kind = point::form::length,
+                           .index = index,
+                           .ends_fault = true,
+                           .ends_outage = !victims.empty()});
     } else if (line.arguments.back().starts_with('#')) {
         points_.push_back({.kind = point::form::awaited, .index = index});
     }
@@ -173,6 +176,20 @@ std::optional<position> schedule_points::end_of_next_step(const point& gap, cons
                                                           const marked_run& run) const {
     if (gap.index >= values.last_gap.value_or(SIZE_MAX)) return std::nullopt;
     return run.before_step(steps_through(values, gap.index).size() + 1);
+}
+
+variant schedule_points::cut_at(duration time, std::size_t gap, variant values,
+                                const marked_run& run) const {
+    const std::size_t last = values.last_gap.value_or(gaps_.size() - 1);
+    for (gap = std::min(gap, last);; ++gap) {
+        variant cut = values;
+        cut.gaps[gap] = {};
+        cut.last_gap = gap;
+        const auto start = run.before_step(steps_through(cut, gap).size());
+        if (start && start->time + values.gaps[gap] < time && gap < last) continue;
+        if (start) cut.gaps[gap] = std::max(time - start->time, duration{0});
+        return cut;
+    }
 }
 
 duration length_of(const point& place, const variant& values) {

@@ -23,6 +23,7 @@ struct point {
     bool begins_fault = false;
     bool ends_fault = false;
     node_focus victims{};             ///< the nodes that its fault makes faulty
+    bool ends_outage = false;         ///< it ends a fault that has such nodes
     bool precedes_readiness = false;  ///< a gap before a step that waits for the servers
 
     [[nodiscard]] bool is_timed() const { return kind == form::gap || kind == form::length; }
@@ -59,6 +60,9 @@ class schedule_points {
     /// Returns where the step after a gap has ended, in the same way.
     [[nodiscard]] std::optional<position> end_of_next_step(const point& gap, const variant&,
                                                            const marked_run&) const;
+    /// Returns the variant whose steps end in the first gap, from `gap` on, that lasts until that
+    /// time of its run, and as close to that time as they can.
+    [[nodiscard]] variant cut_at(duration time, std::size_t gap, variant, const marked_run&) const;
 
    private:
     /// The stored steps from `first` to before `last`, which only let time pass.

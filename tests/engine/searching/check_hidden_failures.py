@@ -190,6 +190,12 @@ class Searches(HidingCase):
                               "--trials=5", codes=(0, INCONCLUSIVE))
 
 
+def write_client_that_fails_if(condition):
+    write("client.sh", "up() { read -t 1 < /dev/tcp/$1/7; }", "for _ in {1..12}; do",
+          "up a; a=$?; up b; b=$?; ((a_total += a, b_total += b))",
+          f"(({condition})) && exit 3; sleep 1; done")
+
+
 class Fixes(HidingCase):
     def test_a_fix_that_only_adds_a_sleep(self):
         def build(pause):
@@ -201,34 +207,37 @@ class Fixes(HidingCase):
         self.assert_hides("neighbour-delay", "reproduces", "regress", "--neighbours=40")
 
     def test_a_fix_that_still_fails_if_two_faults_overlap(self):
-        def client(condition):
-            write("client.sh", "up() { read -t 1 < /dev/tcp/$1/7; }", "for _ in {1..9}; do",
-                  "up a; a=$?; up b; b=$?; ((a_total += a, b_total += b))",
-                  f"(({condition})) && exit 3; sleep 1; done")
         write("db.pl", LISTENER)
         self.cluster("node a: perl db.pl", "node b: perl db.pl", "client: bash client.sh")
-        client("a_total && b_total")
+        write_client_that_fails_if("a_total && b_total")
         self.stored(write("a.schedule", "app processes cluster=a.cluster",
                           "freeze a at receive c1 -> a tcp_connect #2 for 2s",
                           "freeze b at receive c1 -> b tcp_connect #6 for 2s"))
-        client("a && b")
+        write_client_that_fails_if("a && b")
         self.assert_hides("overlapping-neighbour", "whose faults overlap", "regress",
                           "--neighbours=25", codes=(0, INCONCLUSIVE))
 
-    def test_a_fix_that_still_fails_if_a_fault_meets_a_recovery(self):
-        def client(condition):
-            write("client.sh", "up() { read -t 1 < /dev/tcp/$1/7; }", "for _ in {1..12}; do",
-                  "up a; a=$?; up b; b=$?; ((a_total += a, b_total += b))",
-                  f"(({condition})) && exit 3; sleep 1; done")
+    def store_two_outages(self, *lines):
         write("db.pl", "sleep 3;", LISTENER)
         self.cluster("node a: perl db.pl", "node b: perl db.pl", "client: bash client.sh",
                      *(f"ready {it}: bash -c 'read < /dev/tcp/127.0.0.1/7'" for it in "ab"))
-        client("a_total && b_total")
-        self.stored(write("a.schedule", "app processes cluster=a.cluster", "wait 1500ms", "ready",
-                          "wait 1s", "fault kill b", "restart a at receive c1 -> a tcp_connect #2"))
-        client("a && b")
+        write_client_that_fails_if("a_total && b_total")
+        self.stored(write("a.schedule", "app processes cluster=a.cluster", *lines))
+
+    def assert_recovery_is_excused(self):
+        write_client_that_fails_if("a && b")
         self.assert_hides("overlapping-neighbour", "whose faults overlap", "regress",
-                          "--neighbours=25", codes=(0, INCONCLUSIVE))
+                          "--neighbours=40", codes=(0, INCONCLUSIVE))
+
+    def test_a_fix_that_still_fails_if_a_fault_meets_a_recovery(self):
+        self.store_two_outages("wait 1500ms", "ready", "wait 1s", "fault kill b",
+                               "restart a at receive c1 -> a tcp_connect #2")
+        self.assert_recovery_is_excused()
+
+    def test_a_fix_that_still_fails_if_a_fault_at_a_site_meets_a_recovery(self):
+        self.store_two_outages("fault kill a", "wait 100ms", "fault restart a", "ready", "wait 9s",
+                               "restart b at receive c1 -> b tcp_connect #7")
+        self.assert_recovery_is_excused()
 
     def test_a_failure_that_the_base_has_too(self):
         for checkout in ".", "base":
