@@ -28,7 +28,7 @@ struct shrink_state {
     const traced_trial& traced;
     shrink_outcome result;   ///< the smallest so far, also after an exception; has a violation
     shrink_options steps{};  ///< for shrink()
-    schedule start{};        ///< the same; it fails alike
+    schedule start{};        ///< the same; it most likely fails alike
 };
 
 /// One row in the table of a shrink.

@@ -103,7 +103,7 @@ class trial_cutter {
         }
         const schedule whole = current();
         cut_end();
-        if (std::ranges::none_of(current().deviations, has_window)) plain_ = state_.result;
+        if (std::ranges::none_of(current().deviations, has_window)) fallback_ = state_.result;
         (void)attempt(with_windows(state_.app, current(), state_.result.report));
         cut_beginning();
         cut_to_count(whole);
@@ -121,20 +121,19 @@ class trial_cutter {
         state_.steps.work_max += reserve;
     }
 
-    /// No other pass knows windows. Call in any case.
-    void fix_ordinals() {
-        trial_report& report = state_.result.report;
-        state_.result.smallest = with_fixed_ordinals(current(), report);
-        report.fixed_ordinals.clear();
-    }
-
-    /// Windows can bring several lines to one site. With ordinals, they lose their order, and equal
-    /// ones become one.
-    void confirm_ordinals() {
-        if (!plain_ || !shares_site(current()) || reducer_.try_candidate(canonical(current())))
-            return;
-        state_.result.smallest = std::move(plain_->smallest);
-        state_.result.report = std::move(plain_->report);
+    /// No other pass knows windows. But they can bring several lines to one site. With ordinals,
+    /// these lose their order, and equal ones become one. Unless a trial shows that this does no
+    /// harm, an earlier result returns. Returns false if that has windows.
+    bool fix_ordinals(bool may_run_trial) {
+        shrink_outcome& failure = state_.result;
+        failure.smallest = with_fixed_ordinals(current(), failure.report);
+        failure.report.fixed_ordinals.clear();
+        if (!shares_site(current()) ||
+            (may_run_trial && reducer_.try_candidate(canonical(current()))))
+            return true;
+        failure.smallest = std::move(fallback_.smallest);
+        failure.report = std::move(fallback_.report);
+        return std::ranges::none_of(current().deviations, has_window);
     }
 
    private:
@@ -329,7 +328,7 @@ class trial_cutter {
 
     shrink_state& state_;
     reducer reducer_;
-    std::optional<shrink_outcome> plain_;  // the last without windows
+    shrink_outcome fallback_ = state_.result;  // the last without windows, or else the first
     std::set<std::string> attempted_;
     std::uint64_t earlier_work_ = 0;
 };
@@ -454,24 +453,24 @@ std::vector<schedule> with_gathered_commands(const schedule& input, std::size_t 
     return {joined(wait, next), joined(next, wait)};
 }
 
-void shorten_trial(shrink_state& state) {
+bool shorten_trial(shrink_state& state) {
     // A lower limit would leave nothing for the other passes.
     constexpr std::size_t trials_min = 100;
     if ((state.start.steps.size() <= short_trial_steps ||
          state.options.trials_max.value_or(trials_min) < trials_min) &&
         std::ranges::none_of(state.start.deviations, has_window) &&
         std::ranges::none_of(state.start.steps, is_awaited))
-        return;
+        return true;
     trial_cutter cutter(state);
     try {
         cutter.run();
+        const bool has_ordinals = cutter.fix_ordinals(/*may_run_trial=*/true);
+        state.start = state.result.smallest;
+        return has_ordinals;
     } catch (const interrupted&) {
-        cutter.fix_ordinals();
+        cutter.fix_ordinals(/*may_run_trial=*/false);
         throw;
     }
-    cutter.fix_ordinals();
-    cutter.confirm_ordinals();
-    state.start = state.result.smallest;
 }
 
 }  // namespace partita::detail

@@ -27,6 +27,7 @@ namespace partita::detail {
 [[nodiscard]] std::vector<schedule> with_gathered_commands(const schedule&, std::size_t wait);
 
 /// The first pass for a long trial. Each of its successes makes all later candidates cheaper.
-void shorten_trial(shrink_state&);
+/// Returns false if the result needs its windows, so that no other pass may follow.
+[[nodiscard]] bool shorten_trial(shrink_state&);
 
 }  // namespace partita::detail

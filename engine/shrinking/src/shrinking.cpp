@@ -54,7 +54,7 @@ void run_shrink_passes(detail::shrink_state& state) {
     detail::enforce_preconditions(state);
     state.start = steadied(failure.smallest, state.trials, options.plan ? &*options.plan : nullptr,
                            options.fixed_parameters);
-    detail::shorten_trial(state);
+    if (!detail::shorten_trial(state)) return;
     // The passes move faults among packets.
     if (names_request(state.app, state.start))
         state.start = with_packet_sites(state.app, state.start, state.traced(state.start).trace);
@@ -102,7 +102,7 @@ void run_tidying_passes(detail::shrink_state& state) try {
 void detail::remove_and_weaken(shrink_state& state) {
     shrink_outcome smaller = shrink(state.start, state.trials, state.steps);
     // The start has packets in place of requests, which can make it another trial.
-    if (smaller.report.violation || state.start == state.result.smallest)
+    if (fails_alike(smaller.report, state.result.report) || state.start == state.result.smallest)
         state.result = std::move(smaller);
 }
 

@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <engine/replaying/filtering_runner.hpp>
 #include <partita/faults/kind.hpp>
 #include <partita/trials/neighbourhood.hpp>
 #include <reductions.hpp>
@@ -39,6 +40,35 @@ TEST(shrink_failure, removes_a_seed_unless_the_user_has_set_it) {
     EXPECT_EQ(shrink_failure(app, failing, trials, {.plan = plan, .fixed_parameters = {"seed"}})
                   .result.smallest,
               schedule_of("omit n1 -> n2 farewell #1", "seed=5"));
+}
+
+/// Its trials fail only with two deviations, which both meet the first site of their kind.
+class pair_runner final : public engine::filtering_runner {
+   public:
+    using filtering_runner::filtering_runner;
+
+   private:
+    sink filtered(std::span<const trial_request> requests, const sink& callback) override {
+        return [requests, &callback](std::size_t index, const trial_report& report) {
+            if (requests[index].base->deviations.size() != 2)
+                return callback(index, without_failure(report));
+            trial_report both = report;
+            both.met = {true, true};
+            both.fixed_ordinals = {{0, 1}, {1, 1}};
+            callback(index, both);
+        };
+    }
+};
+
+TEST(shrink_failure, keeps_windows_if_their_lines_would_become_one) {
+    const application app = greetings();
+    local_runner all(app);
+    pair_runner trials(all);
+    const schedule failing = schedule_of(
+        "wait 3s\nomit n1 -> n2 farewell #1 during 0s..2s\nomit n1 -> n2 farewell #1 during "
+        "1s..3s");
+    const schedule stored = canonical(shrink_failure(app, failing, trials, {}).result.smallest);
+    EXPECT_EQ(trials.run_one({&stored, {}, wanted::sites}).verdict, verdict::violated);
 }
 
 TEST(remove_and_weaken, keeps_the_failure_if_its_start_holds) {
