@@ -30,7 +30,7 @@ def sizes() -> Iterator[Row]:
                f"{size[-1]}B", rounded(cost)]
     heading, cells = figures_of("sizes")["machines"]
     for count, cost in zip(heading[2:], cells[2:]):
-        yield [f"of a default search, for each of {count} machines", rounded(cost)]
+        yield [f"of a default search with {count} machines, per machine", rounded(cost)]
 
 
 def jobs() -> Iterator[Row]:
