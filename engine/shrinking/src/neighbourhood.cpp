@@ -368,6 +368,11 @@ class neighbourhood_search {
         }
         // For a deviation, 0 would mean that its fault never ends.
         if (subject.kind == point::form::length) std::erase(lengths, duration{0});
+        // That step waits as long as it must, and the next fault can then move to any later time.
+        if (subject.precedes_readiness) {
+            std::erase(lengths, duration{0});
+            lengths.insert(lengths.begin(), duration{0});
+        }
         return lengths;
     }
 

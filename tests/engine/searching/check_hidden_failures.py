@@ -239,6 +239,18 @@ class Fixes(HidingCase):
                                "restart b at receive c1 -> b tcp_connect #7")
         self.assert_recovery_is_excused()
 
+    def test_a_bug_that_has_moved_into_a_wait_for_the_servers_is_not_hidden(self):
+        def server(start):
+            write("b.sh", "test -e torn && exit 3", "test -e done && exec sleep 1e6",
+                  f"sleep {start}; touch torn; sleep 0.3; mv torn done; exec sleep 1e6")
+        self.cluster("node a: sleep 1e6", "node b: sh b.sh", "ready a: true", "client: sleep 12")
+        server(8.1)
+        self.stored(write("a.schedule", "app processes cluster=a.cluster", "wait 1s",
+                          "fault kill a", "fault restart a", "wait 6s", "ready", "wait 1200ms",
+                          "fault kill b", "fault restart b"))
+        server(4.63)
+        self.partita("regress", "--jobs=1", "--neighbours=40", code=VIOLATED)
+
     def test_a_failure_that_the_base_has_too(self):
         for checkout in ".", "base":
             write(f"{checkout}/test.sh", "exit 3")
