@@ -156,8 +156,10 @@ class neighbourhood_search {
         std::vector<fit> fits;  ///< in the order of order_
         std::uint64_t shape = 0;
     };
+    /// To leave out a gap and the step after it.
+    struct skip {};
     /// A duration, or the words that replace a site or an ordinal.
-    using placement = std::variant<duration, std::string>;
+    using placement = std::variant<duration, std::string, skip>;
 
     /// To give the point at `place` in order_ its placement number `rank`.
     struct task {
@@ -302,6 +304,10 @@ class neighbourhood_search {
     }
 
     [[nodiscard]] static variant moved(variant values, const point& place, const placement& to) {
+        if (std::holds_alternative<skip>(to)) {
+            values.skips.insert(place.index);
+            return with_length(std::move(values), place, {});
+        }
         if (place.is_timed()) return with_length(std::move(values), place, std::get<duration>(to));
         deviation& line = values.deviations[place.index].value();
         if (place.kind == point::form::site) {
@@ -340,6 +346,7 @@ class neighbourhood_search {
             for (const std::int64_t shift : {0, 1, -1, 2, -2, 3, 4, -3, 6, 8})
                 if (ordinal + shift > 0) all.emplace_back("#" + std::to_string(ordinal + shift));
         } else if (subject.is_timed()) {
+            if (points_.can_skip_step_after(subject)) all.emplace_back(skip{});
             for (const duration each : lengths_for(values, probe, place)) all.emplace_back(each);
         } else {
             for (std::string& each : labels_for(values, probe, place))

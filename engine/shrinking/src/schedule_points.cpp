@@ -108,6 +108,16 @@ void schedule_points::add_targets(const std::vector<node_id>& nodes) {
     }
 }
 
+bool schedule_points::can_skip_step_after(const point& gap) const {
+    if (!gap.precedes_readiness || has_several_targets()) return false;
+    const bool follows_fault =
+        !stored_.deviations.empty() ||
+        std::ranges::any_of(std::span(points_).first(gap.index), &point::begins_fault);
+    const std::size_t next = step_after(gap.index);
+    return follows_fault && std::get<command>(stored_.steps[next]).name == ready_step_name &&
+           gaps_[gap.index + 1].first == next + 1 && points_[gap.index + 1].begins_fault;
+}
+
 std::vector<step> schedule_points::steps_through(const variant& values, std::size_t gap) const {
     PARTITA_ASSERT(gap < gaps_.size() && values.gaps.size() == gaps_.size());
     std::vector<step> steps;
@@ -118,7 +128,7 @@ std::vector<step> schedule_points::steps_through(const variant& values, std::siz
             steps.push_back(stored_.steps[next]);
         if (is_edited && values.gaps[index] > duration{0})
             steps.emplace_back(wait_step{values.gaps[index]});
-        next = gaps_[index].last;
+        next = gaps_[index].last + values.skips.count(index);
     }
     return steps;
 }
@@ -146,8 +156,11 @@ std::vector<std::string> schedule_points::edits_of(const variant& values) const 
                             to_text(original_.gaps[index]) +
                             (is_end ? " at the end" : " before " + to_text(named.steps[next])));
         }
-        if (index == last && !is_end)
+        if (index == last && !is_end) {
             edits.push_back("left out the steps from " + to_text(named.steps[next]) + " on");
+        } else if (values.skips.contains(index)) {
+            edits.push_back("left out " + to_text(named.steps[next]));
+        }
     }
     for (std::size_t index = 0; index < values.deviations.size(); ++index) {
         const std::optional<deviation>& edited = values.deviations[index];
