@@ -156,7 +156,7 @@ class neighbourhood_search {
         std::vector<fit> fits;  ///< in the order of order_
         std::uint64_t shape = 0;
     };
-    /// To leave out a gap and the step after it.
+    /// To leave out the steps `ready` before the next fault.
     struct skip {};
     /// A duration, or the words that replace a site or an ordinal.
     using placement = std::variant<duration, std::string, skip>;
@@ -298,16 +298,17 @@ class neighbourhood_search {
         const std::vector<placement>& places = placements_for(*next.parent, next.place);
         if (next.rank >= places.size() || result_.failing || budget_.is_spent()) return;
         const variant values = moved(*next.parent, point_at(next.place), places[next.rank]);
+        // A skip only widens the range of the next fault, so it is free as the first move.
+        const bool is_free =
+            std::holds_alternative<skip>(places[next.rank]) && *next.parent == points_.original();
         const run_summary summary = visit(values);
-        extend(values, summary, next.place + 1, next.cost);
+        extend(values, summary, next.place + 1, is_free ? 1 : next.cost);
         add_next_rank(std::move(next));
     }
 
-    [[nodiscard]] static variant moved(variant values, const point& place, const placement& to) {
-        if (std::holds_alternative<skip>(to)) {
-            values.skips.insert(place.index);
-            return with_length(std::move(values), place, {});
-        }
+    [[nodiscard]] variant moved(variant values, const point& place, const placement& to) const {
+        if (std::holds_alternative<skip>(to))
+            return points_.without_readiness(place, values).value_or(values);
         if (place.is_timed()) return with_length(std::move(values), place, std::get<duration>(to));
         deviation& line = values.deviations[place.index].value();
         if (place.kind == point::form::site) {
@@ -346,7 +347,7 @@ class neighbourhood_search {
             for (const std::int64_t shift : {0, 1, -1, 2, -2, 3, 4, -3, 6, 8})
                 if (ordinal + shift > 0) all.emplace_back("#" + std::to_string(ordinal + shift));
         } else if (subject.is_timed()) {
-            if (points_.can_skip_step_after(subject)) all.emplace_back(skip{});
+            if (points_.without_readiness(subject, values)) all.emplace_back(skip{});
             for (const duration each : lengths_for(values, probe, place)) all.emplace_back(each);
         } else {
             for (std::string& each : labels_for(values, probe, place))

@@ -108,14 +108,23 @@ void schedule_points::add_targets(const std::vector<node_id>& nodes) {
     }
 }
 
-bool schedule_points::can_skip_step_after(const point& gap) const {
-    if (!gap.precedes_readiness || has_several_targets()) return false;
-    const bool follows_fault =
-        !stored_.deviations.empty() ||
-        std::ranges::any_of(std::span(points_).first(gap.index), &point::begins_fault);
-    const std::size_t next = step_after(gap.index);
-    return follows_fault && std::get<command>(stored_.steps[next]).name == ready_step_name &&
-           gaps_[gap.index + 1].first == next + 1 && points_[gap.index + 1].begins_fault;
+std::optional<variant> schedule_points::without_readiness(const point& gap, variant values) const {
+    if (!gap.precedes_readiness || has_several_targets() || values.skips.contains(gap.index))
+        return std::nullopt;
+    if (stored_.deviations.empty() &&
+        std::ranges::none_of(std::span(points_).first(gap.index), &point::begins_fault))
+        return std::nullopt;
+    for (std::size_t index = gap.index; index + 1 < gaps_.size(); ++index) {
+        if (points_[index].begins_fault) return values;
+        const std::size_t next = step_after(index);
+        const auto* const call = std::get_if<command>(&stored_.steps[next]);
+        if (gaps_[index + 1].first != next + 1) break;
+        if (call == nullptr) continue;
+        if (call->name != ready_step_name) break;
+        values.skips.insert(index);
+        values.gaps[index] = {};
+    }
+    return std::nullopt;
 }
 
 std::vector<step> schedule_points::steps_through(const variant& values, std::size_t gap) const {

@@ -37,6 +37,8 @@ struct variant {
     std::optional<std::size_t> last_gap{};             ///< the steps after it are left out
     std::optional<std::string> seed{};
     std::set<std::size_t> skips{};  ///< the step after each of these gaps is left out
+
+    bool operator==(const variant&) const = default;
 };
 
 /// The points of a schedule, and the schedules that differ from it only in those.
@@ -52,9 +54,9 @@ class schedule_points {
     [[nodiscard]] std::size_t step_after(std::size_t gap) const { return gaps_[gap].last; }
     /// Whether its faults affect more than one node.
     [[nodiscard]] bool has_several_targets() const { return targets_.size() > 1; }
-    /// Whether a step `ready` follows the point, and only keeps the next fault of the one faulty
-    /// node out of that node's own recovery.
-    [[nodiscard]] bool can_skip_step_after(const point&) const;
+    /// Returns the variant without the steps `ready` from a gap to the next fault, and without the
+    /// waits before them. Nothing if they may keep two nodes apart, or if a client needs them.
+    [[nodiscard]] std::optional<variant> without_readiness(const point& gap, variant) const;
 
     [[nodiscard]] schedule schedule_of(const variant&) const;
     /// Returns one sentence for each difference from the stored schedule.

@@ -251,19 +251,26 @@ class Fixes(HidingCase):
         server(4.63)
         self.partita("regress", "--jobs=1", "--neighbours=40", code=VIOLATED)
 
-    def test_a_bug_that_has_moved_into_the_recovery_of_its_node_is_not_hidden(self):
+    def assert_finds_a_bug_that_has_moved_into_the_recovery(self, *steps):
         def server(start):
             write("b.sh", "rm -f up; test -e torn && exit 3",
                   "test -e once || { touch once up; exec sleep 1e6; }", "(sleep 3; touch up) &",
                   "test -e done && exec sleep 1e6",
                   f"sleep {start}; touch torn; sleep 0.3; mv torn done; exec sleep 1e6")
         self.cluster("node b: sh b.sh", "ready b: test -e up", "client: sleep 12")
-        server(4.1)
+        server(4.6)
         self.stored(write("a.schedule", "app processes cluster=a.cluster", "wait 1s",
-                          "fault kill b", "fault restart b", "wait 3500ms", "ready", "wait 700ms",
-                          "fault kill b", "fault restart b"))
+                          "fault kill b", "fault restart b", *steps, "fault kill b",
+                          "fault restart b"))
         server(1.37)
         self.partita("regress", "--jobs=1", "--neighbours=80", code=VIOLATED)
+
+    def test_a_bug_that_has_moved_before_a_step_ready(self):
+        self.assert_finds_a_bug_that_has_moved_into_the_recovery("ready", "wait 1200ms")
+
+    def test_a_bug_that_has_moved_before_two_steps_ready(self):
+        self.assert_finds_a_bug_that_has_moved_into_the_recovery(
+            "wait 3500ms", "ready", "wait 500ms", "ready", "wait 700ms")
 
     def test_a_failure_that_the_base_has_too(self):
         for checkout in ".", "base":
