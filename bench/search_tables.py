@@ -69,6 +69,13 @@ def changes() -> Iterator[Row]:
                round(it["seconds_median"]), round(it["seconds_max"])]
 
 
+def live_bugs() -> Iterator[Row]:
+    [it] = figures_of("regress")
+    yield ["live bugs", "reproduced", "stale or inconclusive", "called fixed"]
+    yield [it["changes"], it["failing"], it["inconclusive"],
+           it["changes"] - it["failing"] - it["inconclusive"]]
+
+
 def false_alarms() -> Iterator[Row]:
     outcomes = {"silent": "no alarm", "real": "real defect", "false": "false alarm",
                 "inconclusive": "inconclusive"}

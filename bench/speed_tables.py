@@ -129,6 +129,12 @@ def sockets() -> Iterator[Row]:
                *against(scale * peers["partita"][key], *others, is_rate=unit.endswith("/s"))]
 
 
+def build_times() -> Iterator[Row]:
+    yield ["build", "seconds of processor time"]
+    for name, [seconds] in figures_of("build").items():
+        yield [name, rounded(seconds)]
+
+
 def commits() -> Iterator[Row]:
     yield ["writers", "bytes of a value", "a node's log", "SQLite", "floor"]
     for size in 100, 4096:
