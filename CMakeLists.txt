@@ -9,7 +9,7 @@ if(CMAKE_CURRENT_SOURCE_DIR STREQUAL CMAKE_SOURCE_DIR)
     set(CMAKE_BUILD_TYPE Release CACHE STRING "Debug or Release")
 endif()
 
-project(partita VERSION 0.6.0 LANGUAGES CXX
+project(partita VERSION 0.7.0 LANGUAGES CXX
         DESCRIPTION "Deterministic simulation and fault-injection testbed for distributed actors")
 
 # A build directory of release 0.4 or earlier has stored the defaults of that release.

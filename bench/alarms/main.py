@@ -16,7 +16,7 @@ sys.path.insert(1, str(Path(__file__).resolve().parents[1]))
 from searches import Search, result_of  # noqa: E402
 from searching import executable, pattern, positive  # noqa: E402
 from suites import FOLDER, BuildError, Test, prepare, read_tests  # noqa: E402
-from summary import (Row, format_cell, format_details, format_totals, has_label,  # noqa: E402
+from summary import (Row, format_cell, format_details, format_totals,  # noqa: E402
                      surprises_in, totals_of)
 
 QUICK_PERCENT = 20
@@ -36,7 +36,7 @@ def parse_arguments() -> argparse.Namespace:
     add("--suites", type=Path, default=FOLDER.parents[1] / "build" / "alarms",
         help="the programs are built and kept here")
     add("--results", type=Path, help="kept here, so that a run resumes; default: SUITES/results")
-    add("--quick", action="store_true", help="a few tests; each must have its known outcome")
+    add("--quick", action="store_true", help="a few tests; none may raise an alarm")
     add("--packages", action="store_true", help="print the Debian packages that they need instead")
     add("--json", action="store_true")
     try:
@@ -49,9 +49,7 @@ def parse_arguments() -> argparse.Namespace:
 
 def search_of(test: Test, build: Path, arguments: argparse.Namespace) -> Search:
     delay_max = arguments.delay_max if build == arguments.program else None
-    # Fewer trials could hide an alarm that the whole benchmark has shown.
-    percent = arguments.percent or (
-        QUICK_PERCENT if arguments.quick and not has_label(test) else 100)
+    percent = arguments.percent or (QUICK_PERCENT if arguments.quick else 100)
     return Search(test.suite.program_in(build), test, arguments.suites / test.suite.name,
                   arguments.seed, percent, delay_max, is_timed=not arguments.quick)
 

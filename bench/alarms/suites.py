@@ -33,7 +33,6 @@ class Suite:
     build: str = ""
     tests: list[str] = field(default_factory=lambda: [""])
     quick: list[str] = field(default_factory=list)
-    alarms: list[str] = field(default_factory=list)
 
     @property
     def files(self) -> list[str]:

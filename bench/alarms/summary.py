@@ -33,11 +33,6 @@ def read_labels() -> list[Label]:
     return labels
 
 
-def has_label(test: Test) -> bool:
-    """Whether a search of it has ever failed."""
-    return any(re.fullmatch(it.tests, test.name) for it in read_labels())
-
-
 @dataclass
 class Row:
     test: Test
@@ -61,10 +56,9 @@ class Row:
 
 
 def surprises_in(rows: list[Row]) -> list[str]:
-    """The short form has too few tests for a rate, so each must have its known outcome."""
-    expected = ("false" if row.test.case in row.test.suite.alarms else "silent" for row in rows)
-    return [f"{row.test.name}: found {row.outcome()}, expected {outcome}; see `alarms` in "
-            "suites.toml" for row, outcome in zip(rows, expected) if row.outcome() != outcome]
+    """The short form has too few tests for a rate, so none may raise an alarm."""
+    return [f"{row.test.name}: found {row.outcome()}, expected silent"
+            for row in rows if row.outcome() != "silent"]
 
 
 Counts = dict[str, int]  # by outcome

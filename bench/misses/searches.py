@@ -51,8 +51,8 @@ class Row:
 
 
 def violations_in(document: dict[str, Any]) -> list[str]:
-    """Leaves out the failures that a result only lists, such as those of the first start."""
-    parts = [document, *document.get("failures", [])]
+    """Leaves out the failures that a result only lists, such as missed timeouts."""
+    parts = [document, *document.get("failures", []), *document.get("bugs", [])]
     for test in document.get("tests", []):
         parts += [it for it in test["failures"] if it["status"] in FAILING_STATUSES]
     return ["{property}: {kind}: {explanation}".format(**it["violation"])

@@ -8,6 +8,7 @@
 #include <cli/campaign/working_directory.hpp>
 #include <cli/options/reproduction.hpp>
 #include <engine/replaying/replaying.hpp>
+#include <partita/schedules/excuse_rules.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/own_program.hpp>
@@ -69,8 +70,6 @@ std::string listed_failures(const session& invocation, const subject& target,
         add("sensitive to time: " + origin + format_least_delay(delay_of(each.least.smallest)),
             each.least.smallest, each.least.report);
     }
-    for (const auto& [failing, report] : summary.first_start_failures)
-        add("first start: " + origin + "fails only with --first-start", failing, report);
     return text;
 }
 
@@ -106,7 +105,8 @@ unit_outcome unit_of(const search_result& result, const findings& store, std::st
     unit.failing = facts.failures;
     unit.inconclusive = facts.inconclusive;
     unit.digest = result.digest;
-    unit.note = std::move(note) + listed_shortfalls(result.shortfalls);
+    unit.note = std::move(note) + listed_shortfalls(result.shortfalls) +
+                listed_shortfalls(skipped_checks_in(result.excuses));
     unit.excuses = result.excuses;
     const auto& first = result.first_inconclusive;
     record_verdict(facts, first ? first->second.violation : std::nullopt, unit);
@@ -336,7 +336,8 @@ unit_outcome run_unit(const unit_context& unit, const suite_search& suite) {
         result.unit.trials += findings.trials;
         result.unit.inconclusive += findings.inconclusive;
         result.unit.digest = mix_bits(result.unit.digest ^ findings.digest);
-        result.unit.note += listed_shortfalls(findings.shortfalls);
+        result.unit.note += listed_shortfalls(findings.shortfalls) +
+                            listed_shortfalls(skipped_checks_in(findings.excuses));
         result.unit.excuses.add(findings.excuses);
         for (const test_failure& each : findings.failures) {
             facts.add(facts_of(each));

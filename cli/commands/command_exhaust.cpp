@@ -6,6 +6,7 @@
 #include <partita/faults/gaps.hpp>
 #include <partita/faults/kind.hpp>
 #include <partita/schedules/codec.hpp>
+#include <partita/schedules/excuse_rules.hpp>
 
 #include <cli/options/plan_options.hpp>
 #include <cli/options/reproduction.hpp>
@@ -255,6 +256,7 @@ certificate_frame frame_of(const exhaust_arguments& args, const subject& target,
     if (!together.empty()) frame.faults.push_back(together);
     if (args.space == "static") frame.faults.emplace_back("only at sites of the undisturbed run");
     frame.not_tried = not_tried(target.app, plan, result.found, trials.overlay);
+    std::ranges::move(skipped_checks_in(result.excuses), std::back_inserter(frame.not_tried));
     frame.assumptions = assumptions_of(args, target, result.found);
     frame.settings = shared_settings(trials);
     frame.limits = format_limits(trials.limits);

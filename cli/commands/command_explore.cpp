@@ -197,16 +197,17 @@ int explore_with(const session& invocation, explore_arguments args) {
     const std::string workload = workload_of(target, result.outcome, args.options.commands_max);
     const fault_lengths lengths =
         result.outcome.draws_lengths ? fault_lengths::all_drawn : fault_lengths::stalls_drawn;
-    const explore_report report{.invocation = invocation,
-                                .args = args,
-                                .target = target,
-                                .result = result,
-                                .common = common,
-                                .bounds = {frame_of(target, args.plan, workload), plan, lengths},
-                                .counterexamples = store.stored_ids(),
+    const explore_report report{
+        .invocation = invocation,
+        .args = args,
+        .target = target,
+        .result = result,
+        .common = common,
+        .bounds = {frame_of(target, args.plan, workload), plan, lengths},
+        .counterexamples = store.stored_ids(),
 
-                                .extension = additions,
-                                .bugs = only_if(args.keeps_going, group_reports(common))};
+        .extension = additions,
+        .bugs = only_if(args.keeps_going || result.bugs.size() > 1, group_reports(common))};
     if (args.json) {
         print_json(report);
     } else if (leak) {

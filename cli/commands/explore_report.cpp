@@ -4,6 +4,7 @@
 #include <partita/text/legible.hpp>
 #include <partita/trials/cluster_offer.hpp>
 #include <partita/trials/programs.hpp>
+#include <partita/trials/supervision.hpp>
 #include <partita/trials/system_kind.hpp>
 
 namespace partita::cli::explored {
@@ -29,9 +30,10 @@ std::vector<first_start_report> first_start_reports(const exploration& result,
                                                     const session& invocation,
                                                     const subject& target) {
     std::vector<first_start_report> reports;
-    reports.reserve(result.first_start_failures.size());
-    for (const auto& each : result.first_start_failures)
-        reports.push_back({each, invocation, target});
+    for (const bug_group& each : result.bugs) {
+        if (!first_starts_in(target, each).empty())
+            reports.push_back({each.shrunk, invocation, target});
+    }
     return reports;
 }
 
@@ -85,6 +87,23 @@ std::string format_operations(const application& app, const schedule& input) {
     return "";
 }
 
+std::string format_first_start(const explore_report& report, const bug_group& bug) {
+    const application& app = report.target.app;
+    const bool has_line =
+        app.file && !report.args.options.judges_first_start &&
+        std::ranges::count(app.parameters, detail::first_start_parameter, &parameter::name) != 0;
+    std::string text;
+    for (const std::string& each : first_starts_in(report.target, bug)) {
+        if (!has_line) break;
+        const bool is_compose = app.translate && app.translate(app.file->path);
+        text += "needs the first start of " + each + "; this line " +
+                (is_compose ? "under x-partita " : "") + "leaves that out:\n    " +
+                (is_compose ? "first-start: {" + each + ": \"off\"}\n"
+                            : "first-start " + each + ": off\n");
+    }
+    return text;
+}
+
 /// Formats the verdict, then the counterexample or the first inconclusive trial.
 std::string format_result(const explore_report& report) {
     const auto& finding = report.finding.group;
@@ -99,8 +118,6 @@ std::string format_result(const explore_report& report) {
                     0
                 ? "verdict: holds in the trials that ran\n"
                 : "verdict: no new failure in the trials that ran\n";
-        if (!report.first_start_failures.empty())
-            text.insert(text.size() - 1, ", apart from the first start");
     }
     text += report.common.base_line();
     if (report.interrupted) text += "interrupted: the results are partial\n";
@@ -116,7 +133,8 @@ std::string format_result(const explore_report& report) {
                 (finding->shrink_trials == 0
                      ? ""
                      : format_operations(report.target.app, finding->schedule)) +
-                format_delay(finding->bug) + format_power_loss(report.power_loss);
+                format_delay(finding->bug) + format_power_loss(report.power_loss) +
+                format_first_start(report, finding->bug);
         if (report.args.no_shrink || report.interrupted)
             return text;  // the rest takes further trials
         const application& app = report.target.app;
@@ -142,7 +160,7 @@ std::string format_bugs(const explore_report& report) {
         if (index == 0) continue;
         text += format_verdict(shrunk.report.verdict, shrunk.report.violation) +
                 indented(report.target.app, shrunk.smallest) + format_delay(bug.group) +
-                format_power_loss(bug.power_loss);
+                format_power_loss(bug.power_loss) + format_first_start(report, bug.group);
         if (const auto& id = bug.id.value_or_null)
             text += replay_line(report.invocation, *id, report.args.corpus);
     }
@@ -164,24 +182,10 @@ std::string format_sensitive(const explore_report& report) {
     return text;
 }
 
-std::string format_first_start(const explore_report& report) {
-    std::string text;
-    for (const first_start_report& each : report.first_start_failures) {
-        text +=
-            "\n" +
-            wrapped("first start: " + std::string(to_text(each.verdict)) +
-                    " after a fault in the very first start of a server; this counts only "
-                    "with --first-start") +
-            wrapped("because: " + legible_lines(each.violation.value_or_null.value().explanation)) +
-            "replay: " + each.replay;
-    }
-    return text;
-}
-
 /// What has ended the search, unless that was --trials.
 std::string format_search_limit(const explore_report& report) {
     const explore_arguments& args = report.args;
-    if (!report.result.bugs.empty() && !args.keeps_going) {
+    if (report.first != nullptr && !report.first->was_put_off && !args.keeps_going) {
         return args.budget ? "until the first failure; --keep-going spends the rest of the budget "
                              "on other bugs"
                            : "until the first failure; --keep-going looks for other bugs";
@@ -293,7 +297,7 @@ std::string format_unshrunk(const application& app, const schedule& failing,
 std::string format_report(const explore_report& report) {
     const extension_report extension = report.extension.group.value_or(extension_report{});
     // The schedules of excused failures can be long, and must not push the excuses off the screen.
-    const std::string excused = format_sensitive(report) + format_first_start(report);
+    const std::string excused = format_sensitive(report);
     const bool has_finding = report.finding.group.has_value();
     std::string text = format_result(report) + format_bugs(report) + (has_finding ? excused : "");
     if (report.unshared_setup)

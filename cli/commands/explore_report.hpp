@@ -75,12 +75,12 @@ PARTITA_PARTIAL_MESSAGE(sensitive_report, violation, delay_min_us, sleep_us, fai
                                                               const subject& target);
 
 struct first_start_report {
-    const std::pair<partita::schedule, trial_report>& trial;
+    const shrink_outcome& failure;
     const session& invocation;
     const subject& target;
-    partita::verdict verdict = trial.second.verdict;
-    nullable<partita::violation> violation{trial.second.violation};
-    const partita::schedule& schedule = trial.first;
+    partita::verdict verdict = failure.report.verdict;
+    nullable<partita::violation> violation{failure.report.violation};
+    const partita::schedule& schedule = failure.smallest;
     std::string replay =
         run_document(invocation, with_host_names(target.app.host_names, schedule), target.property);
 };
@@ -128,7 +128,7 @@ struct explore_report {
     std::vector<std::string> counterexamples;
 
     flattened<extension_report> extension;
-    std::optional<std::vector<group_report>> bugs;  ///< with --keep-going
+    std::optional<std::vector<group_report>> bugs;  ///< with --keep-going, or if there are several
     std::optional<cli::nondeterminism> nondeterminism = result.leak;
     std::string application = target.app.name;
     std::uint64_t seed = *args.seed;

@@ -283,11 +283,6 @@ void note_orphans(const application& app, const trace& events, doctor_report& re
 int judge(const subject& target, const outcome& result, bool has_daemon, doctor_report& report) {
     if (target.app.file)
         report.ending = "the servers are still running, and all clients have ended";
-    for (const granted_excuse& each : result.excuses) {
-        if (each.id == excuse::finished_service)
-            report.ending +=
-                "; but " + each.subject + " has exited with 0, and counts as a finished job";
-    }
     bool has_failed = !report.crashes.empty() || has_daemon;
     for (const auto& each : result.trace.notes<program_ending>()) {
         const bool is_plain_exit = each.value.status == 0 && !has_daemon;

@@ -90,8 +90,8 @@ std::optional<known_bugs> skipped_bugs(const session& invocation, const subject&
 void declare_first_start(declaration& command, bool& is_judged) {
     command.toggle(
         "--first-start",
-        "Also fail if a server does not survive a fault before its first acknowledgement "
-        "(default: only list it), and disturb `setup:` commands too",
+        "Disturb the first start of every server, also of an image that the project does not "
+        "build, and the `setup:` commands",
         is_judged);
 }
 

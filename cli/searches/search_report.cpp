@@ -75,15 +75,20 @@ void write_first_page(const search_report& report) {
                                                                options.corpus, isolation)));
 }
 
+const excused_trials& entry_of(const excuse_report& report, const excuse_counts& counts) {
+    return *std::ranges::find(counts.entries, parse_excuse(report.name).value(),
+                              &excused_trials::id);
+}
+
 }  // namespace
 
 std::vector<excuse_report> with_documents(const session& invocation, const excuse_counts& counts,
                                           const name_map& hosts,
                                           const std::optional<std::string>& property) {
     std::vector<excuse_report> reports = excuse_reports(counts);
-    for (std::size_t index = 0; index < reports.size(); ++index) {
-        reports[index].replay = run_document(
-            invocation, with_host_names(hosts, counts.entries[index].example), property);
+    for (excuse_report& each : reports) {
+        each.replay = run_document(
+            invocation, with_host_names(hosts, entry_of(each, counts).example), property);
     }
     return reports;
 }
@@ -97,11 +102,11 @@ std::string excuses_text(const session& invocation, const excuse_counts& counts,
                 : with_documents(invocation, counts));
     }
     std::vector<excuse_report> reports = excuse_reports(counts);
-    for (std::size_t index = 0; index < reports.size(); ++index) {
+    for (excuse_report& each : reports) {
         if (options.no_save || result == verdict::violated) break;
-        if (is_routine_help(counts.entries[index].id)) continue;
-        reports[index].replay =
-            saved_replay(invocation, counts.entries[index], options.corpus, target);
+        const excused_trials& entry = entry_of(each, counts);
+        if (!is_routine_help(entry.id))
+            each.replay = saved_replay(invocation, entry, options.corpus, target);
     }
     return format_excuses(reports);
 }

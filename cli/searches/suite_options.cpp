@@ -23,9 +23,8 @@ subject subject_of_test(const session& invocation, const listed_test& test,
     const auto set = [&](std::string_view name, const std::string& value) {
         if (!value.empty()) trial.set.push_back(std::string(name) + "=" + value);
     };
-    // Few suites are run with one processor, and a runner judges the crashes of children itself.
+    // Few suites are run with one processor.
     set(processors_parameter, "4");
-    set("children", "off");
     set(body_parameter, test.body);
     set(work_time_parameter, "on");
     const auto is_date = [](const std::string& it) { return it.starts_with("start-date="); };

@@ -16,6 +16,7 @@
 #include <entrances/suites/runners/plugin.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/kind.hpp>
+#include <partita/schedules/excuse_rules.hpp>
 #include <partita/schedules/excuses.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/legible.hpp>
@@ -192,7 +193,10 @@ excuse_counts excuses_of(const suite_results& results) {
 std::vector<std::string> shortfalls_in(const suite_report& report) {
     std::map<std::string, std::vector<std::string>> tests;
     for (std::size_t index = 0; index < report.results.suite.tests.size(); ++index) {
-        for (const std::string& each : report.results.progress.records[index].shortfalls)
+        const test_record& record = report.results.progress.records[index];
+        for (const std::string& each : skipped_checks_in(record.excuses))
+            tests[each].push_back(report.results.suite.tests[index].name);
+        for (const std::string& each : record.shortfalls)
             tests[each].push_back(report.results.suite.tests[index].name);
     }
     std::vector<std::string> lines;
@@ -223,9 +227,12 @@ std::set<std::string> missing_checks_in(const suite_results& results) {
 }
 
 std::vector<std::string> untried_in(const suite_report& report) {
-    if (report.args.runs_once) return {"any fault (--once)"};
-    const std::vector<listed_test>& tests = report.results.suite.tests;
     std::vector<std::string> lines = shortfalls_in(report);
+    if (report.args.runs_once) {
+        lines.emplace_back("any fault (--once)");
+        return lines;
+    }
+    const std::vector<listed_test>& tests = report.results.suite.tests;
     std::ranges::copy(missing_checks_in(report.results), std::back_inserter(lines));
     if (std::ranges::any_of(
             tests, [](const listed_test& it) { return !it.body.empty() && !it.is_body_guessed; }))

@@ -5,6 +5,8 @@
 #include <sstream>
 
 #include <partita/schedules/codec.hpp>
+#include <partita/schedules/excuse_rules.hpp>
+#include <partita/schedules/excuses.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
@@ -169,12 +171,13 @@ void read_excuses(const store::database& file, campaign_results& results) {
     while (row.next()) {
         const auto unit =
             std::ranges::lower_bound(results.units, row.number(0), {}, &campaign_unit::number);
-        const result<excuse> id = parse_excuse(row.text(1));
+        const bool is_deleted = is_deleted_excuse(row.text(1));
+        const result<excuse> id = is_deleted ? excuse::deleted : parse_excuse(row.text(1));
         result<schedule> example = parse_schedule_json(row.text(4), "an excuse");
         if (unit == results.units.end() || unit->number != row.number(0) || !id || !example)
             file.refuse(error_code::bad_input, "damaged: an excuse cannot be read");
         excused_trials entry{.id = *id, .trials = row.number(3), .example = std::move(*example)};
-        std::istringstream subjects(row.text(2));
+        std::istringstream subjects(row.text(is_deleted ? 1 : 2));
         for (std::string each; std::getline(subjects, each);) entry.subjects.push_back(each);
         unit->excuses.add(entry);
     }

@@ -32,7 +32,7 @@ bool is_about(const application& app, const stored_schedule& entry) {
 /// Searches vary some parameters, and others only change what is printed, or differ by release.
 bool has_parameters_of(const application& app, const schedule& base, const schedule& entry) {
     using namespace partita::detail;
-    constexpr std::array<std::string_view, 21> incidental{processors_parameter,
+    constexpr std::array<std::string_view, 22> incidental{processors_parameter,
                                                           dump_parameter,
                                                           start_parameter,
                                                           loop_sites_parameter,
@@ -52,7 +52,8 @@ bool has_parameters_of(const application& app, const schedule& base, const sched
                                                           aged_updates_parameter,
                                                           aged_minutes_parameter,
                                                           adapter_start_parameter,
-                                                          delay_max_parameter};
+                                                          delay_max_parameter,
+                                                          "children"};
     const auto stored = settings_of(app, entry.application);
     const settings current = value_or_throw(settings_of(app, base.application));
     const auto is_equal = [&](const parameter& it) {

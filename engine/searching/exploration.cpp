@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <engine/searching/acting_faults.hpp>
+#include <partita/schedules/excuse_rules.hpp>
 #include <partita/schedules/excuses.hpp>
 #include <partita/trials/supervision.hpp>
 #include <partita/trials/violation_kinds.hpp>
@@ -17,7 +18,6 @@ void add_outcome(search_result& result, const explore_outcome& outcome) {
     result.digest = outcome.digest;
     result.first_inconclusive = outcome.first_inconclusive;
     result.other_inconclusive = outcome.other_inconclusive;
-    result.first_start_failures = outcome.first_start_failures;
     result.shortfalls = outcome.shortfalls;
     result.excuses.add(outcome.excuses);
     result.facts.inconclusive = outcome.inconclusive;
@@ -42,6 +42,7 @@ class random_trials final : public trial_source {
         };
         if (can_continue()) decide_last_survey(loop);
         if (options_.suspect && can_continue()) try_suspect(loop, *options_.suspect);
+        take_first_start_failures(loop);
 
         search_result& result = loop.result;
         add_outcome(result, outcome);
@@ -72,7 +73,7 @@ class random_trials final : public trial_source {
                                explore_options draws) {
         const search_request& request = loop.request;
         bool is_pending = false;  // a failure has been announced, but not taken
-        draws.judges_first_start = request.fails_at_first_start();
+        draws.judges_first_start = request.judges_first_start;
         draws.is_known = [&](const schedule& failing, const trial_report& report) {
             return loop.count_if_known(failing, report);
         };
@@ -93,6 +94,18 @@ class random_trials final : public trial_source {
         // The deadline can come between a failure and the end of its batch.
         if (is_pending) (void)loop.take_failure(result.found.value(), result.report.value());
         return result;
+    }
+
+    void take_first_start_failures(search_loop& loop) {
+        std::vector<bug_group>& bugs = loop.result.bugs;
+        for (const auto& [failing, report] : outcome.first_start_failures) {
+            if (loop.workers().leak() || loop.result.leak) return;
+            const std::size_t earlier = bugs.size();
+            loop.announce(failing, report);
+            (void)loop.take_failure(failing, report);
+            if (bugs.size() != earlier) bugs.back().was_put_off = true;
+            if (bugs.size() == 1 && outcome.found_by.empty()) outcome.found_by = "first-start";
+        }
     }
 
     void note_interruption(search_loop& loop) {
@@ -170,6 +183,8 @@ exploration search_at_random(const search_request& request, const random_options
     random_trials source(options);
     exploration result{search(request, source)};
     result.outcome = std::move(source.outcome);
+    for (const std::string& each : skipped_checks_in(result.excuses))
+        result.outcome.add_shortfall(each);
     result.code = std::move(source.code);
     if (!result.bugs.empty()) result.smallest = result.bugs.front().shrunk;
     return result;

@@ -7,6 +7,8 @@
 
 #include <partita/text/failure_words.hpp>
 #include <partita/text/program_failure.hpp>
+#include <partita/trials/host_names.hpp>
+#include <partita/trials/supervision.hpp>
 
 namespace partita::engine {
 namespace {
@@ -24,6 +26,31 @@ std::vector<std::string> complaints_of(const violation& problem) {
 }
 
 }  // namespace
+
+std::vector<std::string> first_starts_in(const subject& target, const bug_group& bug) {
+    const schedule named = with_host_names(target.app.host_names, bug.shrunk.smallest);
+    const auto is_drawn = [&](std::string_view name) {
+        return named.application.parameters.contains(std::string(name)) &&
+               !target.base.application.parameters.contains(std::string(name));
+    };
+    // Without a set-up, no parameter shows it.
+    if (target.app.prologue ? !is_drawn(partita::detail::first_start_parameter) &&
+                                  !is_drawn(partita::detail::setup_sync_parameter)
+                            : !bug.was_put_off)
+        return {};
+    std::set<std::string> machines;
+    for (const deviation& each : named.deviations) machines.emplace(each.site.parts().node());
+    for (const step& each : named.steps) {
+        const auto* const fault = std::get_if<fault_step>(&each);
+        if (fault != nullptr && !fault->arguments.empty())
+            machines.insert(fault->arguments.front());
+    }
+    std::vector<std::string> names;
+    for (const auto& [id, name] : target.app.host_names) {
+        if (machines.contains(name)) names.push_back(name);
+    }
+    return names;
+}
 
 bug_group* bug_with(std::span<bug_group> bugs, const failure_needs& needs) {
     const auto bug = std::ranges::find_if(

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include <engine/replaying/subject.hpp>
 #include <engine/searching/reducing.hpp>
 #include <partita/schedules/trial.hpp>
 
@@ -17,11 +18,15 @@ struct bug_group : reduced_failure {
     schedule generated{};  ///< the first of them, before it was reduced
     failure_needs needs{};
     std::uint64_t failures = 1;
-    std::string id{};  ///< of its counterexample; empty if it has none
+    std::string id{};          ///< of its counterexample; empty if it has none
+    bool was_put_off = false;  ///< see explore_outcome::first_start_failures
     // Only a search that lists its faults knows these.
     bool has_power_loss = false;
     bool has_disk_error = false;
 };
+
+/// The machines whose first start the bug needs. Empty for most bugs.
+[[nodiscard]] std::vector<std::string> first_starts_in(const subject&, const bug_group&);
 
 /// The first bug of a failure with these needs. Null if there is none.
 [[nodiscard]] bug_group* bug_with(std::span<bug_group>, const failure_needs&);

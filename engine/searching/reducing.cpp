@@ -8,9 +8,9 @@
 
 #include <utility>
 
-#include <engine/replaying/filtering_runner.hpp>
 #include <engine/replaying/tolerance.hpp>
 #include <partita/trials/delays.hpp>
+#include <partita/trials/experiments.hpp>
 #include <partita/trials/reducer.hpp>
 #include <partita/trials/stalls.hpp>
 #include <partita/trials/supervision.hpp>
@@ -18,35 +18,6 @@
 
 namespace partita::engine {
 namespace {
-
-bool exposes_first_start(const schedule& input) {
-    const auto has = [&](std::string_view name, std::string_view value) {
-        const auto& parameters = input.application.parameters;
-        const auto entry = parameters.find(std::string(name));
-        return entry != parameters.end() && entry->second == value;
-    };
-    return has(partita::detail::setup_sync_parameter, "off") ||
-           has(partita::detail::first_start_parameter, "on") ||
-           has(partita::detail::first_start_parameter, partita::detail::setup_commands_value);
-}
-
-/// A failure that needs the first start of a server counts because an operation had been
-/// acknowledged. This runner keeps that operation in the shrunk schedule: it reports that a trial
-/// holds if it would belong to the first start.
-class acknowledging_runner final : public filtering_runner {
-   public:
-    using filtering_runner::filtering_runner;
-
-   private:
-    sink filtered(std::span<const trial_request> requests, const sink& callback) override {
-        return [requests, &callback](std::size_t index, const trial_report& report) {
-            if (report.verdict != verdict::violated || report.tally.has_acknowledged ||
-                !exposes_first_start(*requests[index].base))
-                return callback(index, report);
-            callback(index, without_failure(report));
-        };
-    }
-};
 
 struct reduction {
     const application& app;
@@ -83,28 +54,15 @@ shrink_outcome measured(const shrink_outcome& failure, runner& trials) {
 
 /// Most failures do not need the first files that their trial has left unsynced.
 void sync_first_files(reduction& state) {
-    const std::string name(partita::detail::setup_sync_parameter);
+    using enum partita::detail::experiment_answer;
+    if (!state.options.shrinks || state.options.shrink.fixed_parameters.contains(
+                                      std::string(partita::detail::setup_sync_parameter)))
+        return;
     shrink_outcome& failure = state.result.shrunk;
-    schedule synced = failure.smallest;
-    if (state.options.shrinks && !state.options.shrink.fixed_parameters.contains(name) &&
-        synced.application.parameters.erase(name) != 0)
-        reducer(failure, state.trials).try_candidate(std::move(synced));
-}
-
-shrunk_failure shrunk_with_acknowledgement(reduction& state) {
-    const shrink_outcome& failure = state.result.shrunk;
-    const auto shrunk = [&](const schedule& input, runner& trials) {
-        return shrink_failure(state.app, input, trials, state.options.shrink);
-    };
-    if (!failure.report.tally.has_acknowledged || !exposes_first_start(failure.smallest))
-        return shrunk(failure.smallest, state.trials);
-    acknowledging_runner acknowledging(state.trials);
-    shrunk_failure first = shrunk(failure.smallest, acknowledging);
-    if (exposes_first_start(first.result.smallest) || !first.result.minimal) return first;
-    // It has not needed the first start, so it may not need that operation either.
-    shrunk_failure second = shrunk(first.result.smallest, state.trials);
-    second.result.trials += first.result.trials;
-    return second;
+    (void)ask_variants(partita::detail::variant::synced_first_files, {state.app, failure.smallest},
+                       [&](const schedule& it) {
+                           return reducer(failure, state.trials).try_candidate(it) ? yes : no;
+                       });
 }
 
 void shrink_or_confirm(reduction& state) {
@@ -114,7 +72,8 @@ void shrink_or_confirm(reduction& state) {
         failure.report = state.trials.run_one({&failure.smallest, {}, wanted::sites});
         return;
     }
-    shrunk_failure smallest = shrunk_with_acknowledgement(state);
+    shrunk_failure smallest =
+        shrink_failure(state.app, failure.smallest, state.trials, state.options.shrink);
     smallest.result.trials += failure.trials;
     failure = std::move(smallest.result);
     state.by_packets = std::move(smallest.by_packets);

@@ -39,11 +39,6 @@ class counting_runner final : public filtering_runner {
 
 }  // namespace
 
-bool search_request::fails_at_first_start() const {
-    return judges_first_start ||
-           refused_excuses::in(target.base.application).contains(excuse::first_start);
-}
-
 search_facts facts_of(const search_result& result) {
     search_facts facts = result.facts;
     facts.is_nondeterministic = result.leak.has_value();
@@ -72,7 +67,7 @@ search_loop::search_loop(const search_request& own_request, fault_plan offered)
       workers_(app(), std::move(offered), request.isolation),
       assertions_(request.store != nullptr ? request.store->assertions() : own_assertions_),
       trials_(app(), workers_, assertions_),
-      triage_(request.target, request.fails_at_first_start(), traced_in(workers_), result.excuses),
+      triage_(request.target, traced_in(workers_), result.excuses),
       shrinks_(request.shrinks) {
     if (request.uses_twin) workers_.expect_twin();
     if (request.skipped != nullptr) request.skipped->set_deadline(deadline_of_checks());
@@ -285,8 +280,6 @@ search_result search_loop::finish() && {
     result.seconds = seconds();
     result.sensitive_to_time = triage_.delays().listed();
     if (triage_.delays().applies()) result.delay_max = triage_.delays().delay_max();
-    std::ranges::copy(triage_.first_start_failures(),
-                      std::back_inserter(result.first_start_failures));
     // The rules were right for the whole trial, but the shortest form is the better example.
     for (excused_trials& each : result.excuses.entries) {
         if (each.id == excuse::sensitive_to_time && !result.sensitive_to_time.empty())

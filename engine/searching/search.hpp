@@ -49,8 +49,6 @@ struct search_request {
     std::function<void(const schedule&, const trial_report&)> on_failure{};
     std::function<void(std::uint64_t)> on_shrink_trial{};
 
-    /// By `judges_first_start`, or because the target refuses all excuses.
-    [[nodiscard]] bool fails_at_first_start() const;
     [[nodiscard]] bool skips_failures() const { return skipped != nullptr || base != nullptr; }
 };
 
@@ -65,7 +63,6 @@ struct search_result {
     excuse_counts excuses{};
     std::vector<sensitive_failure> sensitive_to_time{};
     std::optional<duration> delay_max{};  ///< the threshold at the end of the search
-    std::vector<failed_trial> first_start_failures{};
     /// A failure that triage could not finish, because a signal came or the time ended.
     std::optional<failed_trial> unmeasured{};
     /// What makes a search without a failure less than the user expects.

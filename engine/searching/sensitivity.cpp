@@ -115,7 +115,7 @@ std::optional<shrink_outcome> delay_screen::screen(const schedule& failing,
         may_grow_ = false;
         return least;
     }
-    if (threshold_.value().is_automatic && is_race_with_disk(app_, least.smallest, traced_, trials))
+    if (threshold_.value().is_automatic && is_long_race(app_, least.smallest, traced_, trials))
         return least;
     sensitive_failure* const entry = entry_for(least.report);
     if (entry == nullptr) {

@@ -225,6 +225,7 @@ std::string option_of(const excused_trials& entry) {
 std::vector<excuse_report> excuse_reports(const excuse_counts& counts) {
     std::vector<excuse_report> reports;
     for (const excused_trials& each : counts.entries) {
+        if (is_skipped_check(each.id)) continue;
         reports.push_back({.name = to_text(each.id),
                            .sentence = sentence_of(each),
                            .trials = each.trials,
@@ -237,7 +238,8 @@ std::vector<excuse_report> excuse_reports(const excuse_counts& counts) {
 std::optional<std::vector<excuse_report>> excuses_in(const trial_report& report) {
     excuse_counts counts;
     counts.add_trial(report.excuses, {});
-    return only_if(!counts.entries.empty(), excuse_reports(counts));
+    std::vector<excuse_report> reports = excuse_reports(counts);
+    return only_if(!reports.empty(), reports);
 }
 
 std::string format_excuses(const std::vector<excuse_report>& all, bool has_counts) {
@@ -272,10 +274,13 @@ std::string format_trial(const application& app, const outcome& result, const sc
     for (const std::string& each :
          operation_lines(keyed_operations(printed_operations(result.trace))))
         operations += wrapped("operations: " + each);
+    excuse_counts excuses;
+    excuses.add_trial(result.excuses, {});
     return format_verdict(result.verdict, result.violation) + details +
            legible_lines(format_refusals(result.trace) + format_history(app, result)) + operations +
            format_unmet(result, input, app.host_names) +
-           format_excuses(excuses_in(result).value_or(std::vector<excuse_report>{}), false) +
+           format_excuses(excuse_reports(excuses), false) +
+           fields("not tried", skipped_checks_in(excuses)) +
            std::to_string(result.counters.events) + " events in " +
            format_ms(result.counters.virtual_time) + " of " + footer + "\n" +
            format_uncontrolled(app, input);

@@ -391,7 +391,7 @@ test_findings test_search::search(const test_search_limits& limits) const {
                            .inconclusive = outcome.inconclusive,
                            .digest = outcome.digest,
                            .is_saturated = has_used_all_places(outcome),
-                           .shortfalls = outcome.shortfalls,
+                           .shortfalls = result.shortfalls,
                            .excuses = result.excuses};
     findings.is_exhausted =
         findings.is_saturated && limits.traits.wakeups == 0 && !limits.traits.uses_chance;

@@ -28,16 +28,14 @@ constexpr std::array all_excuses{
                ""},
     excuse_row{excuse::operator_restart, "operator-restart",
                "Partita restarted {} without a restart policy", ""},
-    excuse_row{excuse::finished_service, "finished-service",
-               "{} exited with 0 and counted as a finished job", ""},
-    excuse_row{excuse::child_crash, "child-crash", "a child process of {} crashed",
+    excuse_row{excuse::child_crash, "child-crash", "a child process crashed: {}",
                "--set children=on"},
     excuse_row{excuse::ended_children, "ended-children",
                "Partita ended the processes that {} left running", ""},
     excuse_row{excuse::goroutine_leak, "goroutine-leak",
                "goroutines were left blocked permanently at {}", ""},
     excuse_row{excuse::goroutine_check, "goroutine-check",
-               "Partita did not check blocked goroutines, because of {}", ""},
+               "a check of blocked goroutines, because of {}", ""},
     excuse_row{excuse::command_exit, "command-exit", "the command failed after a fault", ""},
     excuse_row{excuse::adapter_exit, "adapter-exit",
                "a client's adapter exited during an operation", ""},
@@ -58,9 +56,10 @@ constexpr std::array all_excuses{
     excuse_row{excuse::serial_commands, "serial-commands", "the commands on {} ran one at a time",
                ""},
     excuse_row{excuse::test_failure, "test-failure", "a test failed during a fault", ""},
-    excuse_row{excuse::single_use, "single-use", "{} did not pass twice even without a fault", ""},
+    excuse_row{excuse::single_use, "single-use",
+               "a run after the faults of {}, which does not pass twice even without a fault", ""},
     excuse_row{excuse::leftovers, "leftovers",
-               "{} kept failing, perhaps because of what an interrupted test had left", ""},
+               "{} kept failing, as it does after an interruption without a fault", ""},
     excuse_row{excuse::untimed_query, "untimed-query", "{} had no timeout", ""},
     excuse_row{excuse::client_timeout, "client-timeout",
                "after a fault at {}, a request waited until its client gave up", ""},
@@ -69,18 +68,16 @@ constexpr std::array all_excuses{
     excuse_row{excuse::repeated_change, "repeated-change",
                "{} was repeated, and wrote to files both times", ""},
     excuse_row{excuse::poller, "poller",
-               "{} was not judged, because that call is also made outside of all requests", ""},
+               "the attempts of {} were not counted, because a poller makes that call too", ""},
     excuse_row{excuse::allowed_call, "allowed-call", "a line `allow` covered {}", ""},
     excuse_row{excuse::admin_failure, "admin-failure", "the command of {} failed", ""},
     excuse_row{excuse::leaving_exit, "leaving-exit", "{} exited while it was leaving", ""},
     excuse_row{excuse::uncertain_model, "uncertain-model",
-               "unknown outcomes kept a command of the model from being checked", ""},
+               "a check of some commands of the model, because of unknown outcomes", ""},
     excuse_row{excuse::gap, "gap", "a failure followed a call that is not simulated", ""},
     excuse_row{excuse::loop_pause, "loop-pause",
                "a failure followed a pause that Partita put into a loop", ""},
     excuse_row{excuse::real_time, "real-time", "a program computed for longer than --watchdog", ""},
-    excuse_row{excuse::first_start, "first-start",
-               "a server did not survive a fault in its first start", "--first-start"},
     excuse_row{excuse::sensitive_to_time, "sensitive-to-time", "a failure needed a long delay",
                "--delay-max off"},
     excuse_row{excuse::other_order, "other-order",
@@ -95,15 +92,14 @@ constexpr std::array all_excuses{
     excuse_row{excuse::cut_trial, "cut-trial", "the budget ended before the verdict", ""},
     excuse_row{excuse::test_alone, "test-alone",
                "a test did not pass alone, so its calls had their faults among all tests", ""},
-    excuse_row{excuse::setup_fault, "setup-fault", "a `setup:` command did not survive a fault",
+    excuse_row{excuse::setup_fault, "setup-fault", "a step of the set-up did not survive a fault",
                ""},
     excuse_row{excuse::no_success, "no-success",
                "too few operations succeeded for the check to fail", ""},
     excuse_row{excuse::overlap, "overlap", "commands failed when they overlapped", ""},
     excuse_row{excuse::survey, "survey", "a program failed only with the breakpoints of a survey",
                ""},
-    excuse_row{excuse::determinism, "determinism", "determinism was not checked in a new process",
-               ""},
+    excuse_row{excuse::determinism, "determinism", "a check of determinism in a new process", ""},
     excuse_row{excuse::first_id, "first-id", "the nodes of Maelstrom were renumbered from n0",
                "--first-id 1"},
     excuse_row{excuse::clock_offset, "clock-offset", "the clocks of the nodes were set apart",
@@ -116,6 +112,8 @@ constexpr std::array all_excuses{
                "a similar schedule failed only because its faults overlapped", ""},
     excuse_row{excuse::neighbour_delay, "neighbour-delay",
                "similar schedules had only short stalls", "--set delay-max=off"},
+    excuse_row{excuse::deleted, "deleted", "an earlier release applied its excuse {}",
+               "run the campaign again"},
     excuse_row{excuse::baseline, "baseline", "a failure was in the {} too",
                "leave out --baseline or --base"},
 };
@@ -138,7 +136,6 @@ struct rule_cases {
 constexpr std::array merged_rules{
     rule_cases{"disk-error", excuse::disk_exit, excuse::disk_refusal},
     rule_cases{"expected-exit", excuse::child_loss, excuse::policy_exit},
-    rule_cases{"expected-exit", excuse::finished_service},
     rule_cases{"expected-exit", excuse::command_exit},
     rule_cases{"expected-exit", excuse::leaving_exit},
     rule_cases{"adapter", excuse::adapter_exit, excuse::adapter_restart},
@@ -155,6 +152,13 @@ constexpr std::array merged_rules{
 };
 
 constexpr std::string_view subject_mark = "{}";
+
+std::vector<std::string_view> names_in(std::string_view list) {
+    std::vector<std::string_view> names;
+    for (std::size_t start = 0; start <= list.size(); start += names.back().size() + 1)
+        names.push_back(list.substr(start, list.find(',', start) - start));
+    return names;
+}
 
 /// Creates it if need be.
 excused_trials& entry_for(std::vector<excused_trials>& entries, excuse id, const schedule& input) {
@@ -203,15 +207,33 @@ std::string_view rule_name_of(excuse id) {
 }
 
 bool refuses_all_excuses(std::string_view name, std::string_view value) {
-    // No other name refuses this excuse.
     return name == no_excuse_parameter &&
-           refused_excuses::parse(value).value_or(refused_excuses{}).contains(excuse::first_start);
+           std::ranges::count(names_in(value), all_excuses_name) != 0;
 }
 
 bool is_routine_help(excuse id) {
     constexpr std::array routine{excuse::setup_sync, excuse::operator_restart, excuse::first_id,
                                  excuse::clock_offset, excuse::serial_commands};
     return std::ranges::count(routine, id) != 0;
+}
+
+bool is_skipped_check(excuse id) {
+    constexpr std::array skipped{excuse::goroutine_check, excuse::single_use,
+                                 excuse::uncertain_model, excuse::determinism};
+    return std::ranges::count(skipped, id) != 0;
+}
+
+std::vector<std::string> skipped_checks_in(const excuse_counts& counts) {
+    std::vector<std::string> sentences;
+    for (const excused_trials& each : counts.entries) {
+        if (is_skipped_check(each.id)) sentences.push_back(sentence_of(each));
+    }
+    return sentences;
+}
+
+bool is_deleted_excuse(std::string_view name) {
+    constexpr std::array<std::string_view, 2> names{"first-start", "finished-service"};
+    return std::ranges::count(names, name) != 0;
 }
 
 result<excuse> parse_excuse(std::string_view name) {
@@ -232,12 +254,10 @@ std::string option_against(excuse id) {
 result<refused_excuses> refused_excuses::parse(std::string_view value) {
     refused_excuses refused;
     if (value == "none") return refused;
-    for (std::size_t start = 0; start <= value.size();) {
-        const std::size_t end = std::min(value.find(',', start), value.size());
-        const std::string_view name = value.substr(start, end - start);
-        start = end + 1;
+    for (const std::string_view name : names_in(value)) {
+        if (is_deleted_excuse(name)) continue;
         const bool is_all = name == all_excuses_name;
-        std::uint64_t bits = is_all ? bit_of(excuse::first_start) : 0;
+        std::uint64_t bits = 0;
         for (const excuse_row& each : all_excuses) {
             const bool is_named = each.name == name || rule_name_of(each.id) == name;
             if (is_named && !each.own_option.empty()) {
@@ -263,6 +283,11 @@ bool excuse_log::grant(excuse id, std::string_view subject) {
     granted_excuse entry{id, std::string(subject)};
     if (std::ranges::count(granted_, entry) == 0) granted_.push_back(std::move(entry));
     return true;
+}
+
+void excuse_log::withdraw(excuse id) {
+    refused_.add(id);
+    std::erase_if(granted_, [id](const granted_excuse& it) { return it.id == id; });
 }
 
 std::string sentence_of(const excused_trials& entry) {

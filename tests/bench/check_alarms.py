@@ -11,13 +11,11 @@ sys.path.insert(0, str(ROOT / "bench/alarms"))
 import main  # noqa: E402
 from searches import Failure, Result  # noqa: E402
 
-KNOWN = "patterns/death.by_abort"
-
 
 def exit_code(violations):
-    """The tests with these names raise an alarm, but only with all their trials."""
+    """The tests with these names raise an alarm."""
     def result_of(search, _):
-        if search.test.name not in violations or search.percent < 100:
+        if search.test.name not in violations:
             return Result("holds")
         return Result("violated", failures=[Failure(violations[search.test.name], None, True, {})])
 
@@ -28,14 +26,9 @@ def exit_code(violations):
 
 
 class Rules(unittest.TestCase):
-    def test_a_known_alarm_gets_all_trials(self):
-        self.assertEqual(exit_code({KNOWN: "children: child crashed"}), 0)
-
-    def test_a_known_alarm_must_appear(self):
-        self.assertEqual(exit_code({}), 1)
-
-    def test_a_known_alarm_excuses_no_other(self):
-        self.assertEqual(exit_code({KNOWN: "another failure"}), 1)
+    def test_the_short_form_allows_no_alarm(self):
+        self.assertEqual(exit_code({}), 0)
+        self.assertEqual(exit_code({"patterns/death.by_abort": "children: child crashed"}), 1)
 
 
 if __name__ == "__main__":

@@ -22,6 +22,11 @@ TEST(excuse_report, each_row_of_the_table_is_in_the_text_in_json_and_in_junit) {
         search_result result;
         result.excuses.add(entry);
         const search_report report{invocation, options, target, result, store};
+        if (is_skipped_check(row.id)) {
+            EXPECT_EQ(report.excuses_text(), "");
+            EXPECT_EQ(skipped_checks_in(result.excuses), std::vector{sentence_of(entry)});
+            continue;
+        }
         const bool is_help = is_routine_help(row.id);
         const std::string label = is_help ? "helped " : "excused ";
         const std::string line = label + sentence_of(entry) + " in 14 trials (" +

@@ -166,6 +166,10 @@ class Release05(ProgramsCase):
                 self.partita(*shlex.split(command), code=code)
 
 
+class Release06(ProgramsCase):
+    release = "0.6"
+
+
 class Releases(Case):
     def test_each_release_of_the_manual_is_checked(self):
         page = (ROOT / "docs/compatibility.md").read_text()

@@ -9,7 +9,7 @@ SAMPLE_USERS = {"excuses_test.cpp", "excuse_report_test.cpp"}
 root = pathlib.Path(sys.argv[1])
 table = root / "schedules/src/excuses.cpp"
 rows = re.findall(r'excuse_row\{\s*excuse::(\w+),\s*"([\w-]+)"', table.read_text())
-sources = "".join(it.read_text() for folder in ("models", "engine", "entrances", "cli")
+sources = "".join(it.read_text() for folder in ("corpus", "models", "engine", "entrances", "cli")
                   for it in (root / folder).rglob("*.cpp"))
 page = (root / "docs/programs/excuses.md").read_text()
 listed = set(re.findall(r"^\| `([\w-]+)` \|", page, re.MULTILINE))

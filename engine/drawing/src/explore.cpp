@@ -6,15 +6,18 @@
 #include <algorithm>
 #include <array>
 #include <stdexcept>
+#include <tuple>
 #include <utility>
 #include <variant>
 
 #include <partita/faults/fault_row.hpp>
 #include <partita/text/digest_table.hpp>
+#include <partita/trials/experiments.hpp>
 #include <partita/trials/printed_history.hpp>
 #include <partita/trials/programs.hpp>
 #include <partita/trials/reducer.hpp>
 #include <partita/trials/run.hpp>
+#include <partita/trials/supervision.hpp>
 #include <partita/trials/system_kind.hpp>
 #include <partita/trials/violation_kinds.hpp>
 
@@ -66,7 +69,8 @@ class random_search {
     random_search(const application& application, const application_reference& reference,
                   const fault_plan& plan, const explore_options& options, runner& trials,
                   const progress_function& progress)
-        : bounds_are_findings_(application.bounds_are_findings),
+        : app_(application),
+          bounds_are_findings_(application.bounds_are_findings),
           reports_effort_(detail::system_of(application).wording.shows_effort),
           has_time_limit_(detail::system_of(application).budgets.search_time.has_value()),
           reference_(reference),
@@ -101,6 +105,7 @@ class random_search {
                         source_.builds_on_trials() ? 4 * outcome_.trials : batch_trials;
                     run_batch(std::min({trials_left(), batch_trials, most}));
                 }
+                if (!outcome_.found) examine_drawn_waits();
                 if (!outcome_.found && !unchecked_ && options_.is_checkpoint_due &&
                     options_.is_checkpoint_due())
                     options_.on_checkpoint(completed(outcome_));
@@ -110,6 +115,8 @@ class random_search {
         }
         window_.suspend();
         if (unchecked_ && !outcome_.found) name_unchecked_trial();
+        if (!outcome_.found && !options_.keeps_going && !outcome_.first_start_failures.empty())
+            std::tie(outcome_.found, outcome_.report) = outcome_.first_start_failures.front();
         return completed(std::move(outcome_));
     }
 
@@ -372,7 +379,9 @@ class random_search {
             outcome_.add_shortfall("further trials, because none had a verdict");
         }
         if (is_idle()) is_over_ = outcome_.is_idle = true;
-        if (report.verdict == verdict::violated) take_failure(trial, input, report);
+        if (report.verdict != verdict::violated) return;
+        if (may_need_first_start(input, report, worth)) return put_off_failure(input, report);
+        take_failure(trial, input, report);
     }
 
     [[nodiscard]] bool grant(excuse id, const schedule& input, const trial_report& report) {
@@ -387,11 +396,14 @@ class random_search {
         // A bound reached because of a long generated wait is not the application's fault.
         if (report.verdict == verdict::inconclusive &&
             (bounds_are_findings_ || is_at_bound(report.violation.value())) && !options_.base &&
-            detail::longest_wait(input) >= long_wait && grant(excuse::drawn_wait, input, report)) {
+            detail::longest_wait(input) >= long_wait && grant_drawn_wait(input, report)) {
             ++outcome_.abandoned;
             return true;
         }
-        if (worth.discarded_by && grant(*worth.discarded_by, input, report)) return true;
+        if (worth.discarded_by &&
+            (worth.discarded_by == excuse::drawn_wait ? grant_drawn_wait(input, report)
+                                                      : grant(*worth.discarded_by, input, report)))
+            return true;
         if (is_inconclusive_by(violation_kind::no_success, report)) {
             // Faults may outlast a short workload. That proves nothing, but leaves nothing open.
             const bool is_due_to_faults = outcome_.trials > 1 && fault_count(input) != 0 &&
@@ -399,11 +411,56 @@ class random_search {
             outcome_.without_success += is_due_to_faults ? 1 : 0;
             return is_due_to_faults;
         }
-        if (!worth.disturbs_first_start || options_.judges_first_start ||
-            report.tally.has_acknowledged)
-            return false;
-        list_first_start_failure(outcome_, input, report);
+        return false;
+    }
+
+    /// Each symptom needs one experiment, which must wait until the runner is idle.
+    [[nodiscard]] bool grant_drawn_wait(const schedule& input, const trial_report& report) {
+        const auto [entry, is_new] = drawn_waits_.try_emplace(report.violation.value().kind, true);
+        if (!entry->second || !grant(excuse::drawn_wait, input, report)) return false;
+        if (is_new) doubtful_waits_.emplace_back(with_named_events(input, report), report);
         return true;
+    }
+
+    /// The wait is to blame if the trial reaches a bound without its faults too. Otherwise it runs
+    /// again as a replay would, which no search abandons.
+    void examine_drawn_waits() {
+        using enum detail::experiment_answer;
+        const detail::excuse_experiment& experiment = detail::experiment_for(excuse::drawn_wait);
+        for (const auto& entry : std::exchange(doubtful_waits_, {})) {
+            const schedule& input = entry.first;
+            const auto ask = [&](const schedule& it) {
+                if (it == input) return experiment.without_change;
+                const std::optional<trial_report> report = run_alone(it, wanted::tally);
+                return report ? experiment.supports(*report, {}) : undecided;
+            };
+            if (ask_variants(experiment.change, {app_, input}, ask) == yes) continue;
+            const trial_report whole = run_alone(input, wanted::verdict).value_or(entry.second);
+            if (whole.verdict == verdict::violated && !outcome_.found) {
+                take_failure({.schedule = input}, input, whole);
+            } else if (whole.verdict != verdict::holds) {
+                outcome_.add_inconclusive(input, whole);
+                drawn_waits_[entry.second.violation.value().kind] = false;
+            }
+        }
+    }
+
+    [[nodiscard]] bool may_need_first_start(const schedule& input, const trial_report& report,
+                                            const detail::trial_worth& worth) const {
+        const std::string sync(detail::setup_sync_parameter);
+        const bool loses_first_files =
+            input.application.parameters.contains(sync) && !reference_.parameters.contains(sync);
+        return (worth.disturbs_first_start || loses_first_files) && !options_.judges_first_start &&
+               !report.tally.has_acknowledged;
+    }
+
+    void put_off_failure(const schedule& input, const trial_report& report) {
+        auto& failures = outcome_.first_start_failures;
+        schedule failing = with_named_events(input, report);
+        const auto is_alike = [&](const auto& it) { return ends_alike(it.second, report); };
+        if (!(options_.is_known && options_.is_known(failing, report)) &&
+            std::ranges::none_of(failures, is_alike))
+            failures.emplace_back(std::move(failing), report);
     }
 
     /// Such trials differ only in their random numbers, which have not mattered so far.
@@ -489,6 +546,7 @@ class random_search {
         maxima.waited_for |= tally.waited_for;
     }
 
+    const application& app_;
     bool bounds_are_findings_;
     bool reports_effort_;
     bool has_time_limit_;
@@ -508,6 +566,8 @@ class random_search {
     detail::trial_source source_;
     detail::trial_window window_;
     std::map<std::string, std::string> amendments_;  // later trials need not find them again
+    std::map<std::string, bool> drawn_waits_;        // by kind: false once the excuse has lost
+    std::vector<std::pair<schedule, trial_report>> doubtful_waits_;
     digest_table<std::monostate> traces_;
     std::uint64_t faults_ = 0;
     std::uint64_t acting_kinds_ = 0;  // see trial_tally
@@ -515,17 +575,6 @@ class random_search {
 };
 
 }  // namespace
-
-void list_first_start_failure(explore_outcome& outcome, const schedule& input,
-                              const trial_report& report) {
-    constexpr std::size_t listed_max = 8;
-    schedule failing = with_named_events(input, report);
-    outcome.excuses.grant(excuse::first_start, failing);
-    auto& listed = outcome.first_start_failures;
-    const auto is_alike = [&](const auto& it) { return ends_alike(it.second, report); };
-    if (listed.size() < listed_max && std::ranges::none_of(listed, is_alike))
-        listed.emplace_back(std::move(failing), report);
-}
 
 void explore_outcome::add_inconclusive(const schedule& input, const trial_report& trial) {
     const auto has_its_kind = [&](const std::pair<schedule, trial_report>& it) {

@@ -16,7 +16,7 @@
 
 namespace partita::detail {
 PARTITA_MESSAGE(undisturbed_facts, effort, time, services)
-PARTITA_MESSAGE(undisturbed_cache, entries)
+PARTITA_MESSAGE(undisturbed_cache, entries, answers)
 }  // namespace partita::detail
 
 namespace partita::engine {

@@ -18,6 +18,8 @@
 #include "disk_errors.hpp"
 #include "job_reports.hpp"
 #include "operations/operated_actor.hpp"
+#include "request_watch.hpp"
+#include "side_modes.hpp"
 #include "tests/call_crash.hpp"
 #include "workload/adapter_server.hpp"
 #include "workload/workload_clients.hpp"
@@ -65,13 +67,7 @@ class cluster_actor final : public operated_actor {
     }
 
     void on_start(context& self) override {
-        resources_.on_disk_error[self.node()] = [this, self]() mutable {
-            if (options_.is_one_program || !parameters().is(disk_exits_parameter, "restart"))
-                return;
-            if (!state().has_processes || std::exchange(is_impaired_, true)) return;
-            resources_.impaired.insert(self.node());
-            self.note(disk_error_met{});
-        };
+        resources_.on_disk_error[self.node()] = [this, self]() mutable { on_disk_error(self); };
         resources_.impaired.erase(self.node());
         for (auto& [port, is_open] : resources_.ports[self.node()]) is_open = false;
         accept_orders(self);
@@ -96,6 +92,8 @@ class cluster_actor final : public operated_actor {
     }
 
     handling on_envelope(context& self, const envelope& message) override {
+        if (request_watch* const watch = requests())
+            watch->on_message(self.node(), message, self.now());
         if ((clients_ && clients_->receive(self, message)) ||
             (server_ && server_->receive(self, message)) || receive_order(self, message))
             return handling::handled;
@@ -132,8 +130,10 @@ class cluster_actor final : public operated_actor {
             const job_id job = group_ ? group_->oldest() : 0;
             note_waits(self, job != 0 ? inspect_job(self, job) : inspect_program(self));
         } else if (type == message_type_of<sync_files>) {
-            const bool syncs =
-                options_.is_one_program || parameters().is(setup_sync_parameter, "on");
+            const bool syncs = options_.is_one_program ||
+                               parameters().is(setup_sync_parameter, "on") ||
+                               (host().has_spared_start &&
+                                parameters().is(setup_sync_parameter, spared_starts_value));
             if (syncs && sync_disk(self)) grant(excuse::setup_sync);
             apply_late_seed();
             resources_.has_ended_setup = true;
@@ -157,6 +157,27 @@ class cluster_actor final : public operated_actor {
     [[nodiscard]] const settings& parameters() const { return *resources_.parameters; }
 
     bool grant(excuse id) { return resources_.excuses.grant(id, host().address.name); }
+
+    [[nodiscard]] request_watch* requests() { return requests_of(resources_, *options_.cluster); }
+
+    void on_disk_error(context& self) {
+        if (requests() == nullptr || !state().has_processes) return;
+        resources_.impaired.insert(self.node());
+        if (impairment_.on_error(self.now())) self.note(disk_error_met{});
+        requests()->on_disk_error(self.node(), self.now(),
+                                  [this, self, actor = std::weak_ptr(lifetime_)]() mutable {
+                                      if (!actor.expired() && impairment_.on_recovery())
+                                          self.note(disk_error_survived{impairment_.end()});
+                                  });
+    }
+
+    /// Returns whether it is a written client in a side trial without those, and then ends it.
+    bool is_left_out(context& self) {
+        if (host().role == host_role::server || clients_ || !omits_written_clients(resources_))
+            return false;
+        self.note(program_exit{false, host().address.name + " is left out"});
+        return true;
+    }
 
     [[nodiscard]] const std::vector<word_list>& commands() const {
         return is_probing_ ? host().probes : host().setup;
@@ -225,11 +246,12 @@ class cluster_actor final : public operated_actor {
     }
 
     void start_finals(context& self) {
+        if (is_left_out(self)) return;
         return group_ ? group_->start_final_clients(self) : start(self);
     }
 
     void start(context& self) override {
-        if (state().is_held) return;
+        if (state().is_held || is_left_out(self)) return;
         if (host().is_group) return group_->start_clients(self);
         if (clients_) return clients_->start(self);
         if (host().role == host_role::server) on_restart(self);
@@ -386,6 +408,8 @@ class cluster_actor final : public operated_actor {
             pause_ = std::min<duration>(2 * pause_, probe_pause_max);
             return;
         }
+        if (is_probing_ && has_timed_out_ && requests() != nullptr)
+            requests()->on_stuck_probe(self.node(), self.now() - probe_bound());
         const std::string text = failed_job_text(
             host(), commands().at(command_),
             {.is_probe = is_probing_,
@@ -418,7 +442,7 @@ class cluster_actor final : public operated_actor {
         constexpr std::size_t quoted_bytes_max = 400;
         const auto matches = [&](const line_pattern& it) { return it.matches(line); };
         if (!has_forbidden_line_ && std::ranges::any_of(host().forbidden_lines, matches) &&
-            !(is_impaired_ && grant(excuse::disk_log))) {
+            !(impairment_.excuses_at(self.now()) && grant(excuse::disk_log))) {
             has_forbidden_line_ = true;
             self.note(forbidden_line{without_controls(line, quoted_bytes_max)});
             attach_failure(self, failure_of_line());
@@ -438,6 +462,8 @@ class cluster_actor final : public operated_actor {
             stream == output_stream::standard_output &&
             (!host().may_print_logs || is_history_event(line))) {
             self.note(history_line{std::string(line)});
+            if (!resources_.impaired.empty() && acknowledges_update(*options_.cluster, line))
+                requests()->on_acknowledgement(self.node());
         } else if (options_.logs) {
             self.note(program_output{std::string(line)});
         }
@@ -446,7 +472,8 @@ class cluster_actor final : public operated_actor {
 
     /// A copy ends with the program. It may exit after a disk error, until its next request.
     void on_copy_end(context& self, job_id job, const program_end& end) {
-        const bool is_excused = is_impaired_ && is_deliberate_end(end.failure.signal, &end.failure);
+        const bool is_excused = impairment_.excuses_at(self.now()) &&
+                                is_deliberate_end(end.failure.signal, &end.failure);
         const bool is_killed = !is_program_running() || end.follows_program ||
                                (has_lost_child_ && end.failure.signal == "SIGKILL");
         if ((has_crashed(end) || !is_killed) && !(is_excused && grant(excuse::disk_exit)))
@@ -459,12 +486,11 @@ class cluster_actor final : public operated_actor {
         const bool is_server = host().role == host_role::server;
         const bool has_lost_child = has_lost_child_;
         const bool is_excused =
-            end_run(end) && ((end.status == 0 && !is_server) || grant(excuse::disk_exit));
+            end_run(self, end) && ((end.status == 0 && !is_server) || grant(excuse::disk_exit));
         const bool may_be_job = end.status == 0 && host().may_finish() && !is_listening_;
-        const bool has_finished = host().is_task ? end.status == 0
-                                                 : may_be_job && options_.waits_for_setup &&
-                                                       !resources_.has_ended_setup &&
-                                                       grant(excuse::finished_service);
+        const bool has_finished = host().is_task && end.status == 0;
+        const bool is_in_setup =
+            options_.waits_for_setup && !resources_.has_ended_setup && !options_.has_start_sites;
         const std::optional<duration> pause = has_finished || has_crashed(end)
                                                   ? std::nullopt
                                                   : timing_.on_exit(self.now(), end.status);
@@ -484,8 +510,17 @@ class cluster_actor final : public operated_actor {
         } else if (has_finished) {
             resources_.finished.insert(self.node());
             self.note(task_done{});
+        } else if (may_be_job && is_in_setup) {
+            self.note(undeclared_task{host().address.name});
         } else if (pause && (end.status == 0 || grant(excuse::policy_exit))) {
+            if (end.status != 0 && !resources_.late_exit && has_ended_start(self))
+                resources_.late_exit.emplace(self.node(), self.now());
             self.note(policy_exit{end.status != 0, end.description});
+            if (end.status != 0) {
+                auto failure = std::make_shared<program_failure>(end.failure);
+                failure->program = host().address.name;
+                attach_failure(self, std::move(failure));
+            }
             self.send_after(*pause, policy_timeout{});
         } else if (may_be_job) {
             program_end hinted = end;
@@ -498,7 +533,7 @@ class cluster_actor final : public operated_actor {
     }
 
     void on_killed(context& self, const program_end& end) override {
-        const bool follows_disk_error = end_run(end);
+        const bool follows_disk_error = end_run(self, end);
         const bool is_failure =
             has_crashed(end) && !(follows_disk_error && grant(excuse::disk_exit));
         self.note(program_killed{end.description});
@@ -510,11 +545,18 @@ class cluster_actor final : public operated_actor {
 
     void on_child_killed(context&) override { has_lost_child_ = true; }
 
+    /// Until then, a server may fail because those that it needs are not up yet.
+    [[nodiscard]] bool has_ended_start(const context& self) const {
+        if (options_.waits_for_setup) return resources_.has_ended_setup;
+        return resources_.last_data.contains(self.node()) ||
+               self.now().time_since_epoch() >= steady_run_time;
+    }
+
     /// Returns whether this end is deliberate, and follows a disk error.
-    bool end_run(const program_end& end) {
+    bool end_run(const context& self, const program_end& end) {
         state().has_processes = has_lost_child_ = false;
         resources_.impaired.erase(host().address.node);
-        return std::exchange(is_impaired_, false) &&
+        return std::exchange(impairment_, {}).excuses_at(self.now()) &&
                is_deliberate_end(end.failure.signal, &end.failure);
     }
 
@@ -534,6 +576,7 @@ class cluster_actor final : public operated_actor {
             !grant(excuse::operator_restart))
             self.note(program_exit{true, host().address.name + " has no restart policy"});
         select_command();
+        if (requests() != nullptr) requests()->on_start(self.node());
         self.note(program_start{host().address.name});
         if (host().is_task) self.note(setup_start{shell_line(host().program.command)});
         timing_.on_start(self.now());
@@ -570,7 +613,7 @@ class cluster_actor final : public operated_actor {
     job_id hook_job_ = 0;
     bool has_run_finals_ = false;
     bool has_forbidden_line_ = false;
-    bool is_impaired_ = false;
+    impairment impairment_;
     bool has_lost_child_ = false;                         // by a fault, in this run
     bool was_ended_by_fault_ = !options_.is_first_start;  // a kill or a power loss
     bool is_booted_ = false;

@@ -115,18 +115,41 @@ struct policy_exit {
     std::string description;
 };
 PARTITA_MESSAGE(policy_exit, is_failure, description)
-/// A server has done its work during the set-up; see cluster_host::may_finish().
+/// A `task` has exited with 0.
 struct task_done {};
 PARTITA_MESSAGE(task_done)
+/// A server that looks like one has done so during the set-up; see cluster_host::may_finish().
+struct undeclared_task {
+    std::string name;
+};
+PARTITA_MESSAGE(undeclared_task, name)
 /// All `post-start` commands of the machine have succeeded.
 struct hooks_done {};
 PARTITA_MESSAGE(hooks_done)
 /// This run of the program is now impaired; see disk_errors.hpp.
 struct disk_error_met {};
 PARTITA_MESSAGE(disk_error_met)
-/// The trial stops the program because of that.
+/// It has acknowledged an update again.
+struct disk_error_survived {
+    time_point end;  ///< see impairment::end()
+};
+PARTITA_MESSAGE(disk_error_survived, end)
+/// The trial stops the program because it is impaired.
 struct impaired_stop {};
 PARTITA_MESSAGE(impaired_stop)
+/// It does not, because the program hangs.
+struct impaired_hang {};
+PARTITA_MESSAGE(impaired_hang)
+/// No fault has caused the policy_exit of this event.
+struct unprovoked_exit {
+    std::uint64_t event = 0;
+};
+PARTITA_MESSAGE(unprovoked_exit, event)
+/// The child_crash of this event occurs without faults too, and the program passes.
+struct intended_crash {
+    std::uint64_t event = 0;
+};
+PARTITA_MESSAGE(intended_crash, event)
 /// What the threads of the program are doing.
 struct program_waits {
     std::string text;

@@ -74,6 +74,13 @@ result<void> apply_param(layout_builder& builder, const cluster_line& line) {
     return {};
 }
 
+result<void> apply_first_start(layout_builder& builder, const cluster_line& line) {
+    if (line.words != word_list{"on"} && line.words != word_list{"off"}) return bad_values(line);
+    for (cluster_host& host : builder.hosts_of(line))
+        host.has_spared_start = line.words[0] == "off";
+    return {};
+}
+
 result<void> apply_children(layout_builder& builder, const cluster_line& line) {
     if (line.words != word_list{"on"} && line.words != word_list{"off"}) return bad_values(line);
     builder.defaults.children = line.words.front();
@@ -340,6 +347,7 @@ constexpr auto keyword_table = [] {
         // The lifecycle and the names of any machine.
         {"task", named, "COMMAND", command, many, machines, apply_task, "NAME", or_nothing},
         {"spare", unnamed, "NAME ...", words, many, roles, apply_spare},
+        {"first-start", named, "on|off", words, many, settings, apply_first_start},
         {"after", named, "SERVER [started|ready|done]", words, many, settings, apply_after, "NAME"},
         {"restart", named, "no|always|on-failure[:N]", words, single, settings, apply_restart},
         {"health", named, "[OPTION ...] [COMMAND]", command, single, settings, apply_health,

@@ -95,8 +95,9 @@ struct cluster_host {
     std::shared_ptr<const engine::followed_suite> suite{};
 
     // The lifecycle of a server; see docs/programs/cluster-files.md.
-    bool is_spared = false;  ///< it has no faults
-    bool is_task = false;    ///< the set-up waits until it has exited with 0
+    bool is_spared = false;         ///< it has no faults
+    bool has_spared_start = false;  ///< a search gives its first start no faults
+    bool is_task = false;           ///< the set-up waits until it has exited with 0
     /// Without one, any exit violates `exits`.
     std::optional<restart_policy> restart{};
     std::vector<dependency> after{};
@@ -112,7 +113,7 @@ struct cluster_host {
     [[nodiscard]] bool is_node() const {
         return (role == host_role::server && !is_spared) || role == host_role::idle || is_faulty;
     }
-    /// Whether an exit with 0 during the set-up means that it has done its work.
+    /// Whether an exit with 0 suggests that it is meant to run once.
     [[nodiscard]] bool may_finish() const {
         const bool has_ports = program.container && !program.container->ports.empty();
         return is_task || (restart && restart->when != restart_policy::condition::always &&

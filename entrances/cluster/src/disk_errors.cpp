@@ -4,22 +4,62 @@
 #include <array>
 #include <utility>
 
+#include <partita/checkers/history_codec.hpp>
+#include <partita/checkers/operation_counts.hpp>
 #include <partita/processes/call_support.hpp>
 #include <partita/runtime/machine_port.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/schedules/excuses.hpp>
 #include <partita/trials/violation_kinds.hpp>
 
+#include "request_watch.hpp"
+#include "side_modes.hpp"
+
 namespace partita::detail {
 namespace {
 
 void follow_impairment(impaired_machines& machines, const trace& log, const traced_event& event) {
     if (note_in<disk_error_met>(log, event)) machines.emplace(event.node, event.at);
-    if (note_in<program_start>(log, event) || note_in<program_exit>(log, event))
+    if (note_in<program_start>(log, event) || note_in<program_exit>(log, event) ||
+        note_in<impaired_hang>(log, event))
         machines.erase(event.node);
 }
 
+bool is_excused_at(const trace& log, const traced_event& event) {
+    time_point end{};
+    for (const traced_event& each : log.events()) {
+        if (each.id.value >= event.id.value) break;
+        if (each.node != event.node) continue;
+        if (note_in<disk_error_met>(log, each)) end = time_point::max();
+        if (const auto recovery = note_in<disk_error_survived>(log, each)) end = recovery->end;
+        if (note_in<program_start>(log, each) || note_in<program_exit>(log, each)) end = {};
+    }
+    return event.at < end;
+}
+
 }  // namespace
+
+bool impairment::on_error(time_point now) {
+    last_error_ = now;
+    return std::exchange(end_, time_point::max()) != time_point::max();
+}
+
+bool impairment::on_recovery() {
+    // The error may have met a child or a thread in the background, whose end the program notices
+    // only at its next tick.
+    constexpr duration reaction_time_max = std::chrono::seconds(1);
+    if (end_ != time_point::max()) return false;
+    end_ = later(last_error_, reaction_time_max);
+    return true;
+}
+
+bool acknowledges_update(const cluster_layout& cluster, std::string_view line) {
+    // Only a built-in check gives the name of a function a meaning.
+    const auto is_built_in = [](const cluster_check& it) { return it.checker != nullptr; };
+    if (std::ranges::none_of(cluster.checks, is_built_in)) return false;
+    const auto operations = parse_history(line, "", {.form = form_of(line)});
+    return operations && std::ranges::any_of(*operations, is_ok_update);
+}
 
 bool is_deliberate_end(const std::string& signal, const program_failure* failure) {
     const auto is_defect = [](const std::string& it) {
@@ -49,13 +89,12 @@ impaired_machines impaired_at(const trace& log, std::uint64_t event) {
 }
 
 bool is_exit_at_disk_error(const trace& log, const traced_event& event, const child_crash& child) {
-    return is_deliberate_end(child.signal, log.failure_at(event)) &&
-           impaired_at(log, event.id.value).contains(event.node);
+    return is_deliberate_end(child.signal, log.failure_at(event)) && is_excused_at(log, event);
 }
 
 bool is_report_of_disk_error(const trace& log, const traced_event& event,
                              const program_assertion& assertion) {
-    return quotes_disk_error(assertion) && impaired_at(log, event.id.value).contains(event.node);
+    return quotes_disk_error(assertion) && is_excused_at(log, event);
 }
 
 bool disk_supervisor::has_impaired(duration time) {
@@ -71,12 +110,32 @@ void disk_supervisor::restart_impaired() {
     if (!has_impaired()) return;
     for (const auto& [id, since] : std::exchange(impaired_, {})) {
         const node* const host = trial_.control()->find(id);
-        if (host == nullptr || !host->machine()->is_running() ||
-            !resources_of(*host).excuses.grant(excuse::forced_restart, cluster_.name_of(id)))
+        if (host == nullptr || !host->machine()->is_running()) continue;
+        supervised_resources& shared = resources_of(*host);
+        // No client could show a hang during the set-up.
+        const bool is_in_setup = cluster_.has_setup && !shared.has_ended_setup;
+        if (omits_restarts(shared) && !is_in_setup) return;
+        const std::string& name = cluster_.name_of(id);
+        if (is_in_setup || shared.requests->has_answered_all(id)
+                ? !shared.excuses.grant(excuse::forced_restart, name)
+                : !grant_by_experiment(shared, excuse::forced_restart, name)) {
+            act_on(trial_, id, [](fiber_context& self) { self.note(impaired_hang{}); });
             continue;
+        }
         act_on(trial_, id, [](fiber_context& self) { self.note(impaired_stop{}); });
         host->machine()->control(program_action::stop, grace);
         host->machine()->control(program_action::start, {});
+    }
+}
+
+void disk_supervisor::excuse_answering(bool has_failed) {
+    supervised_resources& shared = resources_of(trial_, cluster_);
+    const time_point since = trial_.control()->now() - answer_time_max;
+    for (const cluster_host& each : cluster_.hosts) {
+        const node_id id = each.address.node;
+        if (!has_failed || !shared.impaired.contains(id) ||
+            !shared.requests->is_silent_since(id, since))
+            shared.excuses.grant(excuse::forced_restart, each.address.name);
     }
 }
 
@@ -87,6 +146,7 @@ std::optional<violation> after_disk_error(const cluster_layout& cluster, const t
         return std::nullopt;
     if (failure.failure && !is_deliberate_end(failure.failure->signal, &*failure.failure))
         return std::nullopt;
+    if (!log.notes<impaired_hang>().empty()) return std::nullopt;  // which is no refusal
     const impaired_machines impaired = impaired_at(log, *failure.event);
     for (const cluster_host& each : cluster.hosts) {
         if (each.role != host_role::server || !impaired.contains(each.address.node)) continue;

@@ -20,12 +20,34 @@ namespace partita::detail {
 /// How long an impaired server may keep clients waiting before it is restarted.
 inline constexpr duration impaired_time_max = std::chrono::seconds(30);
 
+/// A server that refuses work answers a request, or closes its connection, within this time.
+inline constexpr duration answer_time_max = std::chrono::seconds(5);
+
 /// Whether a program could choose to end like this, as opposed to a bad access or a
 /// program_defect. SIGBUS is how Linux reports a disk error in a mapped file.
 [[nodiscard]] bool is_deliberate_end(const std::string& signal, const program_failure*);
 
 /// Whether the program has died of a signal that no fault sends, or of a program_defect.
 [[nodiscard]] bool has_crashed(const program_end&);
+
+/// Until when the disk errors of one run excuse an exit or a complaint of its program.
+class impairment {
+   public:
+    /// Returns whether the program had none, or has recovered from the others.
+    bool on_error(time_point now);
+    /// It has acknowledged an update again. Returns whether it was still excused indefinitely.
+    bool on_recovery();
+
+    [[nodiscard]] time_point end() const { return end_; }
+    [[nodiscard]] bool excuses_at(time_point now) const { return now < end_; }
+
+   private:
+    time_point last_error_{};
+    time_point end_{};
+};
+
+/// Whether a written client prints with this line that an update has succeeded.
+[[nodiscard]] bool acknowledges_update(const cluster_layout&, std::string_view line);
 
 /// The machines that are impaired at an event, with the time of their first error.
 using impaired_machines = std::map<node_id, time_point>;
@@ -46,8 +68,12 @@ class disk_supervisor {
 
     /// Whether a machine has been impaired for at least this long.
     [[nodiscard]] bool has_impaired(duration time = duration{0});
-    /// Stops their programs as the fault `stop` does. Servers then start again.
+    /// Stops their programs as the fault `stop` does. Servers then start again. Leaves out those
+    /// that would not answer without the restart, so that the trial shows their hang.
     void restart_impaired();
+    /// For the end of the side trial without restarts: grants the excuse to each server that
+    /// answers, if only with errors. If the trial has no failure, all do.
+    void excuse_answering(bool has_failed);
 
    private:
     live_trial& trial_;

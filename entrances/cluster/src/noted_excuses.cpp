@@ -1,13 +1,63 @@
 #include "noted_excuses.hpp"
 
+#include <algorithm>
+#include <map>
+#include <vector>
+
 #include <partita/processes/process_actor.hpp>
 #include <partita/schedules/excuses.hpp>
 #include <partita/trials/account.hpp>
+#include <partita/trials/stalls.hpp>
 
 #include "cluster_control.hpp"
 #include "disk_errors.hpp"
+#include "recovery/recovery.hpp"
+#include "side_modes.hpp"
 
 namespace partita::detail {
+namespace {
+
+/// A death test crashes a child in each run, and then passes. Returns the events of such crashes.
+std::vector<std::uint64_t> intended_crashes(live_trial& trial, supervised_resources& shared) {
+    const auto is_failure = [](const auto& it) { return it.value.is_failure; };
+    if (!trial.is_disturbed() &&
+        std::ranges::any_of(trial.trace().notes<program_exit>(), is_failure))
+        return {};
+    std::vector<std::uint64_t> events;
+    std::map<std::string, std::uint64_t> counts;
+    bool has_exited = false;
+    const trace& log = trial.trace();
+    for (const traced_event& each : log.events()) {
+        has_exited = has_exited || note_in<program_exit>(log, each).has_value();
+        const auto child = note_in<child_crash>(log, each);
+        if (!child) continue;
+        const std::string symptom = child->program + " by " + child->signal;
+        const std::uint64_t count = ++counts[symptom];
+        const program_failure* const failure = log.failure_at(each);
+        const bool is_finding = failure != nullptr && failure->defect == program_defect::sanitizer;
+        if (!has_exited && !is_finding &&
+            grant_by_experiment(shared, excuse::child_crash,
+                                count == 1 ? symptom : symptom + " #" + std::to_string(count)))
+            events.push_back(each.id.value);
+    }
+    return events;
+}
+
+/// The event of an exit that a restart policy has followed, if no fault has caused that.
+std::optional<std::uint64_t> exit_without_cause(live_trial& trial, supervised_resources& shared) {
+    const trace& log = trial.trace();
+    if (!shared.late_exit || !log.notes<recovery_failure>().empty() ||
+        shared.lab->wins_experiment({excuse::policy_exit}, {}))
+        return std::nullopt;
+    shared.excuses.withdraw(excuse::policy_exit);
+    for (const traced_event& each : log.events()) {
+        if (note_in<policy_exit>(log, each) && std::pair(each.node, each.at) == shared.late_exit)
+            return each.id.value;
+    }
+    return std::nullopt;
+}
+
+}  // namespace
 
 void excuse_ended_children(excuse_log& excuses, std::string_view program) {
     if (!excuses.grant(excuse::ended_children, program))
@@ -33,18 +83,28 @@ void grant_noted_excuses(live_trial& trial, const cluster_layout& cluster,
         }
         if (const auto skip = note_in<unchecked_goroutines>(log, each);
             skip && !excuses.grant(excuse::goroutine_check, skip->obstacle))
-            throw bound_reached{"goroutines cannot be checked, because of " + skip->obstacle};
+            throw bound_reached{"blocked goroutines cannot be checked"};
         if (const auto assertion = note_in<program_assertion>(log, each);
             assertion && is_report_of_disk_error(log, each, *assertion))
             excuses.grant(excuse::disk_log, cluster.name_of(each.node));
         const auto child = note_in<child_crash>(log, each);
         if (!child && !note_in<child_finding>(log, each)) continue;
+        if (child && parameters.is("children", automatic_value)) continue;  // see below
         if (parameters.is("children", "off")) {
-            excuses.grant(excuse::child_crash, cluster.name_of(each.node));
+            excuses.grant(excuse::child_crash, "one of " + cluster.name_of(each.node));
         } else if (child && is_exit_at_disk_error(log, each, *child)) {
             excuses.grant(excuse::disk_exit, cluster.name_of(each.node));
         }
     }
+    supervised_resources& shared = resources_of(*trial.control()->find(machines.front()));
+    const auto note = [&](auto content) {
+        act_on(trial, machines.front(), [content](fiber_context& self) { self.note(content); });
+        trial.take("wait 1ms");  // lets the fiber run
+    };
+    if (parameters.is("children", automatic_value)) {
+        for (const std::uint64_t each : intended_crashes(trial, shared)) note(intended_crash{each});
+    }
+    if (const auto exit = exit_without_cause(trial, shared)) note(unprovoked_exit{*exit});
 }
 
 }  // namespace partita::detail

@@ -53,6 +53,12 @@ bool run_setup_until(live_trial& trial, const cluster_layout& cluster,
     return is_over();
 }
 
+[[noreturn]] void refuse_undeclared_task(const std::string& name) {
+    throw unusable_output(name + " exited with 0 during the set-up; if it is meant to run once, " +
+                          "write `task " + name + ":` in place of `node`, or in a Compose file " +
+                          "`x-partita: {task: [" + name + "]}`");
+}
+
 /// Waits until `is_over`, which follows a call of `read` for each new note. Returns whether that
 /// has happened in time. Throws bound_reached at a failed job or a failed program.
 bool await_in_setup(live_trial& trial, const cluster_layout& cluster,
@@ -60,15 +66,18 @@ bool await_in_setup(live_trial& trial, const cluster_layout& cluster,
                     const std::function<bool()>& is_over, duration time_max) {
     note_cursor notes(trial);
     bool has_failed = false;
+    std::string undeclared;
     const auto is_decided = [&] {
         notes.advance([&](const trace& log, const traced_event& event) {
             if (read) read(log, event);
+            if (const auto task = note_in<undeclared_task>(log, event)) undeclared = task->name;
             has_failed = has_failed || note_in<job_failure>(log, event).has_value() ||
                          is_failed_exit(log, event);
         });
-        return is_over() || has_failed;
+        return is_over() || has_failed || !undeclared.empty();
     };
     const bool has_ended = run_setup_until(trial, cluster, is_decided, time_max);
+    if (!undeclared.empty()) refuse_undeclared_task(undeclared);
     if (has_failed) throw bound_reached{setup_failed};
     return has_ended;
 }
@@ -173,7 +182,13 @@ void judge_first_start(live_trial& trial, const cluster_layout& cluster,
                        const settings& parameters) {
     resources_of(trial, cluster).starting.clear();
     const trial_control& control = *trial.control();
-    if (control.has_property("exits")) trial.take("check exits");
+    // Like a `setup:` command, a task need not survive the fault of a server.
+    const auto is_of_server = [&](const auto& it) {
+        return it.value.is_failure && !cluster.host_of(it.node).is_task;
+    };
+    if (control.has_property("exits") &&
+        std::ranges::any_of(trial.trace().notes<program_exit>(), is_of_server))
+        trial.take("check exits");
     if (!control.has_property("recovers") || parameters.is("recovers", "off")) return;
     const auto starts = trial.trace().notes<program_start>();
     for (const auto& job : trial.trace().notes<job_failure>()) {
@@ -294,6 +309,11 @@ void set_up_cluster(live_trial& trial, const cluster_layout& cluster, const sett
         if (trial.control()->deviations_met() == 0) throw;
     }
     judge_first_start(trial, cluster, parameters);
+    const auto is_of_task = [&](const auto& it) {
+        return it.value.is_failure && cluster.host_of(it.node).is_task;
+    };
+    if (std::ranges::any_of(trial.trace().notes<program_exit>(), is_of_task))
+        (void)resources_of(trial, cluster).excuses.grant(excuse::setup_fault);
     throw bound_reached{setup_failed};
 }
 

@@ -42,6 +42,7 @@
 #include "ready_step.hpp"
 #include "recovery/examination_steps.hpp"
 #include "recovery/recovery.hpp"
+#include "side_modes.hpp"
 #include "test_settings.hpp"
 #include "tests/test_lines.hpp"
 #include "tests/test_phases.hpp"
@@ -78,6 +79,13 @@ result<void> check_cluster(const cluster_file& file, const settings& parameters)
             file.is_one_program() ? result<void>{} : check_age(file.usual_layout(), parameters);
         !status)
         return status;
+    if (const std::string_view mode = side_mode_of(parameters);
+        !mode.empty() && mode != "none" && mode != no_restart_value && mode != no_clients_value &&
+        !interruption_in(parameters)) {
+        return fail(error_code::bad_input,
+                    "side-trial: found " + shown(mode) +
+                        ", expected none, no-restart, no-clients or stop-tests-at-N");
+    }
     if (auto status = check_program_settings(parameters); !status) return status;
     if (file.is_one_program() && parameters.is("command", "none"))
         return fail(error_code::bad_input,
@@ -322,7 +330,9 @@ std::vector<parameter> setup_parameters() {
             {std::string(setup_sync_parameter),
              "on",
              "sync the files that the servers have written at the end of the set-up",
-             {"off", "on"}},
+             {"off", "on", std::string(spared_starts_value)}},
+            {std::string(side_trial_parameter), "none",
+             "for the experiment of an excuse: no-restart, no-clients or stop-tests-at-N"},
             {std::string(late_seed_parameter), "0",
              "changes the random bytes that programs get after the set-up"},
             {std::string(aged_updates_parameter), "0",
@@ -380,6 +390,8 @@ application cluster_application(const shared_file& file) {
             .tells<disk_error_met>([](const disk_error_met&) { return "meets a disk error"; })
             .tells<impaired_stop>(
                 [](const impaired_stop&) { return "is stopped because of its disk error"; })
+            .tells<impaired_hang>(
+                [](const impaired_hang&) { return "is not restarted after its disk error"; })
             .tells<setup_start>([](const setup_start& it) { return "runs " + it.command; })
             .tells<command_start>([](const command_start& it) { return "runs " + it.name; })
             .tells<program_assertion>([](const program_assertion& it) {
@@ -446,7 +458,13 @@ application runnable_cluster(const shared_file& file) {
             return parts_of_property(*file->layout(it), name);
         };
     }
-    app.usual_faults = [file](const settings& it) { return file->layout(it)->faults; };
+    app.usual_faults = [file](const settings& it) {
+        declared_faults faults = file->layout(it)->faults;
+        faults.spared_starts = nodes_where(*file->layout(it), [](const cluster_host& host) {
+            return host.has_spared_start && host.is_node();
+        });
+        return faults;
+    };
     app.surroundings = [file](const settings& it) {
         auto all = surroundings_of(file->layout(it)->search_path);
         all.merge(date_surroundings(it));
@@ -526,6 +544,13 @@ application single_program() {
                it.name == detail::disk_exits_parameter ||
                std::ranges::count(detail::setup_parameters(), it.name, &parameter::name) != 0;
     });
+    // A server has no reason to crash a child, but a test may do so on purpose.
+    *std::ranges::find(app.parameters, "children", &parameter::name) = {
+        "children",
+        std::string(automatic_value),
+        "check the property children; auto: not for a crash that occurs without faults too",
+        {"off", "on", std::string(automatic_value)}};
+    app.former_defaults.emplace("children", "on");
     std::ranges::copy(detail::test_parameters(), std::back_inserter(app.parameters));
     std::erase_if(app.properties, [](const property& it) { return it.name == "history"; });
     return app;

@@ -45,6 +45,13 @@ std::optional<finding> first_finding(const trace& log, const auto& judge) {
     return std::nullopt;
 }
 
+/// Whether a later note of that type refers to the event.
+template <described Note>
+bool is_marked(const trace& log, const traced_event& event) {
+    return std::ranges::any_of(log.notes<Note>(),
+                               [&](const auto& it) { return it.value.event == event.id.value; });
+}
+
 std::optional<finding> check_exits(const cluster_layout& cluster, const evidence& facts) {
     const std::vector<node_id> servers = cluster.nodes_with(host_role::server);
     std::optional<finding> exit = first_finding<program_exit>(
@@ -56,12 +63,23 @@ std::optional<finding> check_exits(const cluster_layout& cluster, const evidence
                                                   : "client failed",
                            description_of(facts.trace, event, end.description)};
         });
+    if (!exit) {
+        return first_finding<policy_exit>(
+            facts.trace, [&](const auto& event, const policy_exit& end) -> std::optional<finding> {
+                if (!is_marked<unprovoked_exit>(facts.trace, event)) return std::nullopt;
+                return finding{"server exited",
+                               cluster.name_of(event.node) + " " +
+                                   description_of(facts.trace, event, end.description) +
+                                   "; it needs no fault for that, and its restart policy only "
+                                   "hides it"};
+            });
+    }
     // A shell or a runner of tests turns the crash of its child into an exit code.
-    if (exit && exit->failure && !facts.settings.is("children", "off")) {
+    if (exit->failure && !facts.settings.is("children", "off")) {
         std::vector<std::string>& signals = exit->failure->child_signals;
         for (const traced_event& each : facts.trace.events()) {
             const auto child = note_in<child_crash>(facts.trace, each);
-            if (!child) continue;
+            if (!child || is_marked<intended_crash>(facts.trace, each)) continue;
             signals.push_back(child->signal);
             const program_failure* const failure = facts.trace.failure_at(each);
             if (failure == nullptr) continue;
@@ -81,7 +99,9 @@ std::optional<finding> check_children(const name_map& hosts, const evidence& fac
     };
     auto crash = first_finding<child_crash>(
         facts.trace, [&](const auto& event, const auto& child) -> std::optional<finding> {
-            if (is_exit_at_disk_error(facts.trace, event, child)) return std::nullopt;
+            if (is_exit_at_disk_error(facts.trace, event, child) ||
+                is_marked<intended_crash>(facts.trace, event))
+                return std::nullopt;
             return finding{"child crashed", explain(event, child, "was killed by " + child.signal)};
         });
     if (crash) return crash;

@@ -234,6 +234,8 @@ void add_image(machine_lines& lines) {
     const auto words = build ? build_words(lines.project, *build, obstacle) : std::nullopt;
     if (words) lines.add("build", *words);
     if (words) report_build_keys(lines, *build);
+    // The project cannot repair an image of others, and PostgreSQL's never ends a cut `initdb`.
+    if (!build && lines.service.is_server()) lines.add("first-start", {"off"});
     if (!build && image.empty())
         lines.report(treatment::refused, "image", "expected it, or `build`");
     if (obstacle.empty()) return;

@@ -145,7 +145,7 @@ bool driver::run_model_command(const prepared_command& written) {
     if (schedule_.refused.contains(excuse::uncertain_model)) {
         set_verdict(verdict::inconclusive,
                     {"bounds", "uncertain model",
-                     std::string(excuse_row_of(excuse::uncertain_model).sentence)});
+                     "unknown outcomes kept a command of the model from being checked"});
     } else if (output.excuses.empty()) {
         output.excuses.push_back({excuse::uncertain_model});
     }

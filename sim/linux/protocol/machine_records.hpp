@@ -249,6 +249,7 @@ struct call_ended {
     std::uint32_t thread = 0;
     std::uint32_t digest = 0;
     std::uint64_t thread_number = 0;  ///< in the node's program
+    std::uint64_t clock_reads = 0;    ///< by any thread, since the last such record
 };
 
 /// The guest kernel cannot continue. Data: `KIND: DETAILS`.

@@ -142,9 +142,9 @@ class Bugs(InventoryCase):
 
 
 class FirstStart(InventoryCase):
-    def test_a_failure_is_listed_with_its_replay_and_counts_only_on_request(self):
+    def test_a_failure_is_listed_with_its_replay(self):
         file = self.store("first-start", "faults: kill")
-        (failure,) = self.search(file, trials=120, code=0)["first_start_failures"]
+        (failure,) = self.search(file, trials=120, code=1)["first_start_failures"]
         self.assertIn("unknown version", failure["violation"]["explanation"])
         replay = subprocess.run(["sh", "-c", failure["replay"].replace("partita", PARTITA, 1)],
                                 capture_output=True, text=True, check=False)
@@ -173,7 +173,7 @@ class FirstStart(InventoryCase):
         file = self.cluster("faults: kill", "node db: python3 -S store.py none",
                             "node standby: python3 -S store.py first-start",
                             "client: python3 -S client.py abc")
-        (failure,) = self.search(file, trials=120, code=0)["first_start_failures"]
+        (failure,) = self.search(file, trials=120, code=1)["first_start_failures"]
         self.assertRegex(failure["violation"]["explanation"], "standby exited.*unknown version")
 
     def test_given_deviations_leave_the_first_start_in_the_search(self):

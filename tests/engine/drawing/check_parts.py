@@ -362,10 +362,8 @@ class SetUps(PartCase):
         file = self.cluster(f"node db: sh -c '{start}'", "ready db: test -s made",
                             "client: sleep 1", "faults: kill")
         search = "explore", file, "--no-shrink", "--continue=search.db"
-        self.report(*search, "--first-start", "--trials=200", code=1)
-        self.report(*search, "--trials=3")
-        report = self.report(*search, "--first-start", "--trials=3", code=1)
-        self.assertEqual(report["found_by"], "recalled")
+        self.report(*search, "--trials=200", code=1)
+        self.report(*search, "--trials=3", code=1)
 
 
 class Counts(PartCase):

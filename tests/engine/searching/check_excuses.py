@@ -85,13 +85,14 @@ class Stores(ExcuseCase):
         self.assertIn("double free",
                       self.text("explore", self.store("double-free"), "--trials=100", code=1))
 
-    def test_the_restart_of_a_store_that_hangs_is_counted(self):
-        self.assertIn("forced-restart", self.excuses("explore", self.store("hang"), "--trials=60"))
+    def test_a_store_that_hangs_is_not_restarted(self):
+        self.assertIn("property: recovers",
+                      self.text("explore", self.store("hang"), "--trials=300", code=1))
 
-    def test_unsynced_first_files_fail_after_an_acknowledgement(self):
+    def test_unsynced_first_files_fail(self):
         for mode, disk in ("format-unsynced", "ext4"), ("name-unsynced", "posix"):
             search = "explore", self.store(mode), f"--set=disk={disk}", "--trials=100"
-            self.assertRegex(self.text(*search, code=1), r"setup-sync=off\s+op add")
+            self.assertRegex(self.text(*search, code=1), "setup-sync=off")
             excuses = self.excuses(*search, "--set=setup-sync=on", "--kinds=kill")
             self.assertIn("setup-sync", excuses)
 

@@ -164,13 +164,13 @@ class Searches(HidingCase):
         self.assert_hides("no-success", "no operation of a client succeeded", "explore", file,
                           "--trials=10", codes=(0, INCONCLUSIVE))
 
-    def test_a_server_that_is_no_longer_ready_after_a_long_wait(self):
+    def test_a_server_that_is_no_longer_ready_after_a_fault_and_a_long_wait(self):
         file = self.cluster("node db: sh -c 'sleep 300; touch expired; exec perl -e sleep'",
                             "ready db: test ! -e expired", "client: true", "final: true",
                             "recovers: off", "faults: freeze:1s")
         others = (f"--without={it}" for it in ("sweep", "pool", "plain", "transitions"))
-        self.assert_hides("drawn-wait", "db was not ready", "explore", file, *others,
-                          "--trials=100", codes=(0, INCONCLUSIVE))
+        self.assertIn("db was not ready",
+                      self.text("explore", file, *others, "--trials=100", code=INCONCLUSIVE))
 
     def test_a_command_of_the_setup_that_fails_after_a_fault(self):
         write("db.pl", LISTENER)
@@ -186,8 +186,10 @@ class Searches(HidingCase):
         sanitizer = os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"
         with mock.patch.dict(os.environ, LD_PRELOAD=os.path.abspath("end.so"),
                              ASAN_OPTIONS=sanitizer):
-            self.assert_hides("determinism", "no trial could be repeated", "explore", "raft",
-                              "--trials=5", codes=(0, INCONCLUSIVE))
+            search = "explore", "raft", "--trials=5", "--jobs=1"
+            self.assertRegex(self.text(*search), "not tried .*a check of determinism")
+            self.assertIn("no trial could be repeated",
+                          self.text(*search, "--set=no-excuse=determinism", code=INCONCLUSIVE))
 
 
 def write_client_that_fails_if(condition):

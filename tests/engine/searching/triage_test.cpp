@@ -36,7 +36,7 @@ class rules : public testing::Test {
     std::optional<shrink_outcome> examine(const subject& target, const schedule& failing,
                                           runner& trials) {
         triage judge(
-            target, false, [](const schedule&) { return outcome(); }, excuses);
+            target, [](const schedule&) { return outcome(); }, excuses);
         return judge.examine(failing, trials.run_one({&failing}), trials);
     }
 
@@ -89,37 +89,6 @@ TEST_F(rules, a_defect_fails_at_any_delay_and_the_name_of_an_exception_is_none) 
     failure.violation->failure->defect = program_defect::heap;
     auto damaged = needing(50ms, failure);
     EXPECT_TRUE(examine(program_with("5ms"), stalled_for("2s"), damaged));
-}
-
-const schedule unsynced = test::schedule_of("app program setup-sync=off\nfault crash n1");
-
-test::scripted_runner needing_unsynced_files(bool has_acknowledged) {
-    return test::scripted_runner([=](const schedule& it) {
-        trial_report report = it == unsynced ? test::failure_of("exits") : trial_report{};
-        report.tally.has_acknowledged = has_acknowledged;
-        return report;
-    });
-}
-
-TEST_F(rules, lost_first_files_belong_to_the_first_start_only_before_an_acknowledgement) {
-    auto late = needing_unsynced_files(true);
-    EXPECT_EQ(examine(program_with("off"), unsynced, late).value().smallest, unsynced);
-    auto early = needing_unsynced_files(false);
-    EXPECT_FALSE(examine(program_with("off"), unsynced, early));
-    EXPECT_EQ(excuses.trials_of(excuse::first_start), 1U);
-}
-
-TEST_F(rules, a_failure_that_needs_no_unsynced_files_is_a_finding_without_them) {
-    auto trials = needing(0s);
-    EXPECT_EQ(examine(program_with("off"), unsynced, trials).value().smallest,
-              test::schedule_of("app program\nfault crash n1"));
-}
-
-TEST_F(rules, a_user_who_leaves_the_files_unsynced_gets_every_failure) {
-    subject target = program_with("off");
-    target.base.application = unsynced.application;
-    auto trials = needing_unsynced_files(false);
-    EXPECT_TRUE(examine(target, unsynced, trials));
 }
 
 TEST(fails_alike, a_rule_for_sites_rejects_a_candidate_that_has_lost_one) {

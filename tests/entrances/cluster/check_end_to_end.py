@@ -150,13 +150,32 @@ class Checks(ShopCase):
         write("front.py", FRONT.replace("class Handler", "time.sleep(1); call()\nclass Handler"))
         self.assertIn("retries without a pause", self.search(cluster, code=1))
 
-    def test_only_tests_that_send_changes_are_excused_for_leftovers(self):
-        # After a failed call, `front` answers 404 permanently. Only a POST may have caused that.
-        for method, code in ("GET", 1), ("POST", 0):
+    def test_a_service_is_to_blame_unless_an_interrupted_test_keeps_failing_too(self):
+        # After a failed call, `front` answers 404 permanently.
+        for method in "GET", "POST":
             cluster = self.shop("stuck", tests=f"curl -fsS -m 20 -X {method} http://front/orders")
             write("front.py", FRONT.replace("502", "404").replace("do_POST", f"do_{method}"))
-            text = self.text("run", cluster, f"--with=reject {CALL} with 503 for 5s", code=code)
-            self.assertEqual("no-excuse=leftovers" in text, code == 0)
+            self.text("run", cluster, f"--with=reject {CALL} with 503 for 5s", code=1)
+
+    def test_a_request_that_hangs_at_the_call_of_a_poller_is_a_failure(self):
+        cluster = self.shop("wait", "recovers: 60s",
+                            tests="sh -c 'curl -s front; sleep 3; curl -d 1 front/orders'")
+        poller = "threading.Timer(2, call).start()"
+        write("front.py", "import threading", FRONT.replace("class H", poller + "\nclass H"))
+        self.assertIn("request never ends",
+                      self.text("run", cluster, f"--with=hang {CALL.replace('#1', '#2')}", code=1))
+
+    def test_a_second_effect_that_the_tests_see_is_a_failure_without_a_sync(self):
+        write("test.sh", "count() { curl -s -d 1 back/count; }", "before=$(count)",
+              "curl -fsS -d 1 front/orders && test $(count) = $((before + 1))")
+        cluster = self.shop("twice", tests="sh test.sh")
+        count = ("        if self.path == '/count':\n"
+                 "            self.send_response(200); self.end_headers()\n"
+                 "            return self.wfile.write(b'%d' % db.total_changes)\n")
+        write("back.py", BACK.replace("EXTRA", "OFF")
+              .replace("        if db.", count + "        if db."))
+        self.assertIn("effect twice",
+                      self.text("run", cluster, f"--with=override {CALL} with 500", code=1))
 
     def test_a_retry_with_another_body_stores_more_than_without_faults(self):
         cluster = self.shop("none")
@@ -223,15 +242,17 @@ class Excuses(ShopCase):
         self.assert_hides("repeated-change", "effect twice", "run", cluster,
                           f"--with=override {CALL} with 500")
 
-    def test_a_service_that_keeps_refusing_a_change(self):
-        cluster = self.shop("stuck", "recovers: 15s")
-        write("front.py", FRONT.replace("502", "404"))
-        self.assert_hides("leftovers", "error: 404", "run", cluster,
+    def test_a_test_that_has_not_cleaned_up(self):
+        tests = "sh -c 'mkdir busy && curl -fsS -d 1 front/orders && rmdir busy'"
+        cluster = self.shop("none", "recovers: 15s", tests=tests)
+        self.assert_hides("leftovers", "File exists", "run", cluster,
                           f"--with=reject {CALL} with 503 for 5s")
 
     def test_a_test_that_passes_only_once(self):
         cluster = self.shop("none", tests="sh -c 'curl -fsS -d 1 front/orders && mkdir once'")
-        self.assert_hides("single-use", "tests do not pass twice", "run", cluster, code=4)
+        self.assertRegex(self.text("run", cluster), "not tried .* does not pass twice")
+        self.assertIn("tests do not pass twice",
+                      self.text("run", cluster, "--set=no-excuse=single-use", code=4))
 
 
 class Premises(ShopCase):
@@ -300,14 +321,14 @@ class LongSuites(ShopCase):
                                  "@pytest.mark.skipif(fetch('POST') != 0, reason='down')",
                                  "def test_order(): pass")
             text = self.text("run", cluster, f"--with=reject {CALL} with 503 for 5s", code=code)
-            self.assertNotIn("single-use", text)
+            self.assertNotIn("pass twice", text)
 
     def test_a_test_that_needs_another_to_clean_up_is_still_judged_after_faults(self):
         cluster = self.suite("none", "def test_order(): os.mkdir('a'); assert fetch('POST') == 0",
                              "def test_clean(): os.rmdir('a')")
         text = self.text("explore", cluster, "--trials=8", "--no-save")
         self.assertIn("no-excuse=test-alone", text)
-        self.assertNotIn("single-use", text)
+        self.assertNotIn("pass twice", text)
         self.text("explore", cluster, "--trials=8", "--set=no-excuse=test-alone", code=4)
 
 

@@ -211,12 +211,11 @@ class Files(Case):
 
 
 class Defaults(Case):
-    def test_a_death_test_names_the_property_children(self) -> None:
+    def test_a_death_test_passes(self) -> None:
         command = "--", "sh", "-c", "sh -c 'kill -ABRT $$'; true"
-        for entrance in "run", "explore":
-            text = self.partita(entrance, *command, code=1)
-            self.assertIn("--set children=off", in_one_line(text))
-        self.partita("run", "--set=children=off", *command)
+        for words in ["run"], ["explore", "--trials=20"]:
+            self.assertIn("--set children=on", in_one_line(self.partita(*words, *command)))
+        self.partita("run", "--set=children=on", *command, code=1)
 
     def test_only_a_failure_that_needs_one_processor_names_that_parameter(self) -> None:
         for entrance in "run", "explore":

@@ -199,11 +199,18 @@ class Searches(ComposeCase):
         services = {"web": {"image": image, "command": ["httpd", "-f"], "restart": "always"},
                     "worker": {"image": image, "command": ["true"], "restart": "on-failure"}}
         project = self.project(services)
-        self.assertIn("worker exited with 0", self.excuses_in(project)["finished-service"])
-        self.assertIn("but worker has exited", self.text("doctor", project))
-        self.partita("run", project, "--set=no-excuse=finished-service", code=4)
-        project = self.project(services, **{"x-partita": {"task": "worker"}})
-        self.assertNotIn("finished-service", self.excuses_in(project))
+        self.assertIn("{task: [worker]}", self.text("run", project, code=2))
+        self.partita("run", self.project(services, **{"x-partita": {"task": "worker"}}))
+
+    def test_only_a_service_that_the_project_builds_has_faults_in_its_first_start(self):
+        start = "test -e /id || echo 1 > /id; test -s /id && exec httpd -f"
+        services = {"web": {"image": self.image(), "command": ["sh", "-c", start],
+                            "restart": "always"}}
+        search = "--kinds=kill", "--trials=200"
+        self.assertIn("faults in the first start of web",
+                      self.text("explore", self.project(services), *search))
+        project = self.project(services, **{"x-partita": {"first-start": {"web": "on"}}})
+        self.assertIn('first-start: {web: "off"}', self.text("explore", project, *search, code=1))
 
     def test_an_image_that_is_older_than_its_files_has_a_note(self):
         project = self.project({"web": {"image": self.image(), "build": {"context": "web"},

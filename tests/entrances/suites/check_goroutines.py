@@ -184,7 +184,7 @@ class Leaks(GoCase):
         self.assert_statuses(self.search("--", "go", "test", code=0, trials=100),
                              {"TestStatistics": "stable"})
 
-    def test_a_check_that_is_skipped_is_an_excuse(self):
+    def test_a_check_that_is_skipped_is_named(self):
         self.module({"Large": "pointers = make([]*int, 10<<20); go func() { <-make(chan int) }();"
                               "time.Sleep(time.Millisecond)"}, "var pointers []*int")
         self.assertIn("because of more than 64 MiB of memory",

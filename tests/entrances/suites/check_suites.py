@@ -263,8 +263,8 @@ class Advice(ListedCase):
     OPTIONS = ["--kinds kill,freeze,reset", "--set recovers=1h", "--watchdog 1m", "--keep-going",
                "--budget 2s", "--delay-max 200ms", "--set no-excuse=all"]
     # Their excuses do not occur in a suite.
-    OF_OTHER_ENTRANCES = {"--set disk-exits=fail", "--set setup-sync=off", "--first-start",
-                          "--first-id 1", "--set clocks=equal"}
+    OF_OTHER_ENTRANCES = {"--set disk-exits=fail", "--set setup-sync=off", "--first-id 1",
+                          "--set clocks=equal"}
 
     def test_each_option_that_a_result_can_recommend_gives_a_verdict(self):
         self.build("-DFIXED")

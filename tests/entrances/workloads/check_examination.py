@@ -267,12 +267,10 @@ class Evidence(SetCase):
                             "op write: sh -c 'echo ${value} > /dev/shm/v'",
                             "op read: sh -c 'cat /dev/shm/v; true'", *lines)
 
-    def test_only_an_earlier_client_switches_durability_off_and_the_result_names_that(self):
+    def test_a_loss_is_excused_only_if_it_needs_the_written_clients(self):
         loss = "op write 1 client=2", "wait 1s", "fault crash store"
-        self.assertEqual(self.kind(self.register("final: true"), *loss), "lost write")
-        report = self.steps(self.register("client: true"), *loss)
-        self.assertIn("own-clients", [it["name"] for it in report["excuses"]])
-        self.partita("run", "a.schedule", "--set=no-excuse=own-clients", code=1)
+        for line in "final: true", "client: true":
+            self.assertEqual(self.kind(self.register(line), *loss), "lost write")
 
     def test_a_log_is_read_from_each_entry(self):
         write("log.py", LOG)

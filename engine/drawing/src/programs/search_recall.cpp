@@ -51,22 +51,15 @@ void search_recall::add_origin(search_memory& memory, remembered_trial trial) co
     if (trial.sign != 0 || entry.is_spent || entry.sign == 0) entry = std::move(trial);
 }
 
-void search_recall::note_failure(const schedule& failing, const violation& problem,
-                                 bool is_excused) {
+void search_recall::note_failure(const schedule& failing, const violation& problem) {
     constexpr std::size_t failures_max = 16;
-    // Without the parameter, the next search would take it for an ordinary failure.
-    if (is_excused && !failing.application.parameters.contains(std::string(first_start_parameter)))
-        return;
-    failure_list& list = is_excused ? excused_failures_ : failures_;
     const auto is_same = [&](const auto& it) { return same_failure(it.first, problem); };
-    if (list.size() < failures_max && std::ranges::none_of(list, is_same))
-        list.emplace_back(problem, failing);
+    if (failures_.size() < failures_max && std::ranges::none_of(failures_, is_same))
+        failures_.emplace_back(problem, failing);
 }
 
 void search_recall::add_failures(search_memory& memory) const {
-    for (const failure_list* const list : {&failures_, &excused_failures_}) {
-        for (const auto& [problem, failing] : *list) add_origin(memory, {failing, failure_sign});
-    }
+    for (const auto& [problem, failing] : failures_) add_origin(memory, {failing, failure_sign});
 }
 
 }  // namespace partita::detail

@@ -42,16 +42,12 @@ class search_recall {
     void add_origin(search_memory&, remembered_trial) const;
     /// Keeps a failing trial. Its fault point counts as tried, so a later search could otherwise
     /// hold without a fix.
-    /// `is_excused`: it is one of the first start, which this search only lists.
-    void note_failure(const schedule&, const violation&, bool is_excused);
+    void note_failure(const schedule&, const violation&);
     /// Adds the kept failures to a memory.
     void add_failures(search_memory&) const;
 
    private:
-    using failure_list = std::vector<std::pair<violation, schedule>>;
-
-    failure_list failures_;
-    failure_list excused_failures_;  // apart, so that they cannot displace the others
+    std::vector<std::pair<violation, schedule>> failures_;
     const schedule& background_;
     search_memory memory_;
     std::deque<std::pair<std::uint64_t, remembered_trial>> waiting_;

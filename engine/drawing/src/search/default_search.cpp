@@ -70,7 +70,9 @@ std::uint64_t seed_of(const explore_options& options) {
 
 /// The values of first_start_parameter that a search tries, the first one last.
 std::vector<std::string_view> first_starts_in(const search_space& space) {
-    if (!space.app.prologue || !space.is_free(first_start_parameter)) return {};
+    if (!space.app.prologue || !space.is_free(first_start_parameter) ||
+        space.spared_starts.size() == space.nodes.size())
+        return {};
     if (space.options.judges_first_start) return {setup_commands_value, "on"};
     return {"on"};
 }
@@ -205,10 +207,7 @@ class default_search final : public shape_table {
             worth.discarded_by = excuse::drawn_wait;
         if (report.verdict != verdict::inconclusive) credit(intent->draft, trial.schedule, report);
         if (recall_ && report.verdict == verdict::violated)
-            recall_->note_failure(trial.schedule, report.violation.value(),
-                                  worth.disturbs_first_start &&
-                                      !space_.options.judges_first_start &&
-                                      !report.tally.has_acknowledged);
+            recall_->note_failure(trial.schedule, report.violation.value());
         if (intent->turn) learn_turn(*intent, trial, report, worth);
         if (drawn == nullptr) space_.measure(measured(trial.schedule, report));
         const bool is_origin = !is_survey(trial.contents) && !intent->turn &&

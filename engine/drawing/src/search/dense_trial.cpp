@@ -58,7 +58,8 @@ trial_draft draw_dense_trial(const search_space& space, const search_worlds& wor
     if (space.app.prologue && space.is_free(setup_sync_parameter) &&
         std::ranges::count(draft.faults(), fault_kind::crash, &drafted_fault::kind) != 0 &&
         *gen::one_in(odds::trials_per_unsynced_setup))
-        draft.world.parameters.emplace(setup_sync_parameter, "off");
+        draft.world.parameters.emplace(setup_sync_parameter,
+                                       space.spared_starts.empty() ? "off" : spared_starts_value);
     return draft;
 }
 

@@ -88,6 +88,7 @@ std::map<fault_points::class_key, std::vector<const moment*>> fault_points::clas
             recovery_ends[restarts.begin()->second] = restarts.begin()->first + start_time;
         phase now = phase::work;
         if (each.time < start_end) {
+            if (std::ranges::count(space_.spared_starts, each.node) != 0) continue;
             now = is_in_setup ? phase::setup : phase::first_start;
         } else if (each.time < first_fault) {
             usual_.insert(each.series);

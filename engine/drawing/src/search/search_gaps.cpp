@@ -102,6 +102,11 @@ void search_gaps::name_times(explore_outcome& outcome) const {
     } else if (space_.offer.servers.size() > 1) {
         outcome.add_shortfall("a fault that outlasts a timer of " + timer);
     }
+    if (!space_.spared_starts.empty()) {
+        const auto name_of = [this](node_id it) { return host_name(space_.app.host_names, it); };
+        outcome.add_shortfall("faults in the first start of " +
+                              joined_names(space_.spared_starts, name_of) + " (--first-start)");
+    }
     if (points_.has_points(true)) {
         const char* const commands = space_.options.judges_first_start
                                          ? "faults during `setup NAME:` commands; "

@@ -152,6 +152,11 @@ bool search_space::allows_fault_at(const moment& place) const {
            (plan.membership || place.site.parts().channel() != membership_channel.name);
 }
 
+std::vector<node_id> spared_starts_in(const search_setting& search) {
+    if (search.options.judges_first_start || !search.app.usual_faults) return {};
+    return search.app.usual_faults(settings_of(search.app, search.reference).value()).spared_starts;
+}
+
 std::string family_of(const site_class& name) {
     return name.activity.substr(
         0, std::min(name.activity.find(" ("),

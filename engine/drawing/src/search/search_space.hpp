@@ -37,6 +37,9 @@ struct fault_form {
 /// The same for the classes that differ only in their service, their peer or their phase.
 [[nodiscard]] std::string family_of(const site_class&);
 
+/// The nodes whose first start gets no faults.
+[[nodiscard]] std::vector<node_id> spared_starts_in(const search_setting&);
+
 /// What a search may draw, and what its trials have shown of the system's pace.
 struct search_space : search_setting {
     explicit search_space(const search_setting&);
@@ -69,6 +72,7 @@ struct search_space : search_setting {
     std::vector<node_id> nodes;
     std::vector<node_id> victims;  ///< those that the plan covers
     cluster_offer offer;
+    std::vector<node_id> spared_starts = spared_starts_in(*this);
     std::vector<const command_definition*> commands;
     std::size_t commands_max;
     std::vector<fault_step> custom;

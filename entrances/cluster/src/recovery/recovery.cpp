@@ -19,8 +19,10 @@
 #include "noted_failures.hpp"
 #include "operations/operation_steps.hpp"
 #include "program_assertions.hpp"
+#include "request_watch.hpp"
 #include "runaway_watch.hpp"
 #include "services.hpp"
+#include "side_modes.hpp"
 #include "tests/test_phases.hpp"
 #include "workload/cluster_workload.hpp"
 #include "workload/promise_checks.hpp"
@@ -93,6 +95,19 @@ class recovery {
         if (cluster_.operations) resources_of(trial_, cluster_).operations->is_over = true;
     }
 
+    /// The side trial without restarts must have its answer even if it reaches a bound.
+    void run_without_restarts() {
+        try {
+            run();
+            const bool has_failed = !goes_on() || !failed_exit_.empty();
+            if (has_failed) wait(answer_time_max);
+            supervisor_.excuse_answering(has_failed);
+        } catch (const bound_reached&) {
+            supervisor_.excuse_answering(true);
+            throw;
+        }
+    }
+
     bool run_servers() {
         end_faults();
         return wait_for_healthy_servers();
@@ -130,7 +145,7 @@ class recovery {
     }
 
     void run_clients() {
-        const bool has_tests = !cluster_.test_nodes().empty();
+        const bool has_tests = !cluster_.test_nodes().empty() && !omits_written_clients(shared_);
         has_given_up_ = has_tests && !finish_first_tests(trial_, cluster_, bound_);
         if (has_given_up_) return;
         if (trial_.is_disturbed()) {
@@ -144,6 +159,7 @@ class recovery {
             request<finish_commands>(trial_, {*stepped});
         }
         if (!wait_for_clients(cluster_.nodes_with(host_role::client), 0)) return;
+        if (shared_.requests && omits_restarts(shared_)) shared_.requests->forget_open_requests();
         const std::vector<node_id> finals = cluster_.final_nodes();
         const cluster_workload* const workload = cluster_.workload.get();
         if (workload != nullptr) refuse_bad_answers(trial_.trace(), trial_.is_disturbed());
@@ -177,9 +193,14 @@ class recovery {
         if (workload.row().repeats_until_empty && trial_.is_disturbed())
             request(trial_, {host}, end_adapter{});
         wait(workload.settle_time);
-        const std::size_t events_before = trial_.trace().size();
-        request(trial_, {host}, start_final_calls{bound_});
-        if (!wait_for_clients({host}, events_before)) return false;
+        const auto make_calls = [&] {
+            const std::size_t events_before = trial_.trace().size();
+            request(trial_, {host}, start_final_calls{bound_});
+            return wait_for_clients({host}, events_before);
+        };
+        if (!make_calls()) return false;
+        // Without the excuse, the clients go on until the bound.
+        if (withdraw_final_refusal(trial_, cluster_, earlier_lines_) && !make_calls()) return false;
         refuse_bad_answers(trial_.trace(), trial_.is_disturbed());
         const auto failures = trial_.trace().notes<final_call_failure>();
         if (failures.empty()) return true;
@@ -407,6 +428,12 @@ class recovery {
         return std::nullopt;
     }
 
+    /// In the side trial without restarts, the clients must still find out whether it answers.
+    [[nodiscard]] bool may_refuse_probes(node_id server) const {
+        return omits_restarts(shared_) && shared_.impaired.contains(server) &&
+               !shared_.requests->is_silent_since(server, control_.now() - answer_time_max);
+    }
+
     /// Waits until all servers run again and are ready. A server that has exited may keep the
     /// others from becoming ready, so then it does not wait: the properties judge the exit.
     bool wait_for_servers() {
@@ -427,10 +454,14 @@ class recovery {
             if (note_in<program_exit>(log, event) && std::ranges::count(servers, event.node) != 0)
                 exited_.push_back(event.node);
             if (note_in<server_ready>(log, event)) std::erase(probing, event.node);
-            // A failed `setup:` command says nothing about the servers.
-            if (const auto job = note_in<job_failure>(log, event);
-                job && std::ranges::count(cluster_.nodes_with(host_role::setup), event.node) == 0)
+            const auto job = note_in<job_failure>(log, event);
+            if (job && may_refuse_probes(event.node)) {
+                std::erase(probing, event.node);
+            } else if (job && cluster_.host_of(event.node).role != host_role::setup &&
+                       !cluster_.host_of(event.node).is_task) {
+                // A failed `setup:` command says nothing about the servers.
                 failure.emplace(event.node, job->description);
+            }
         };
         // After the fault `stop`, a program may still be shutting down.
         const auto is_running = [&](node_id id) {
@@ -586,7 +617,9 @@ bool recover_for(live_trial& trial, const cluster_layout& cluster, duration boun
 }
 
 void finish_cluster(live_trial& trial, const cluster_layout& cluster, duration bound) {
-    recovery(trial, cluster, bound).run();
+    recovery phase(trial, cluster, bound);
+    if (omits_restarts(resources_of(trial, cluster))) return phase.run_without_restarts();
+    phase.run();
 }
 
 }  // namespace partita::detail

@@ -13,6 +13,7 @@
 #include "disk_errors.hpp"
 #include "noted_failures.hpp"
 #include "recovery/recovery.hpp"
+#include "side_modes.hpp"
 #include "test_lines.hpp"
 #include "test_phases.hpp"
 
@@ -92,6 +93,7 @@ class first_run {
           calm_since_(control_.now()) {}
 
     bool run() {
+        if (const auto count = interruption_in(*shared_.parameters)) interrupt_after(*count);
         for (duration pause = 250ms;; pause = std::min<duration>(2 * pause, pause_max())) {
             read_notes();
             // The rest of the recovery sees that too.
@@ -122,6 +124,19 @@ class first_run {
 
    private:
     [[nodiscard]] duration pause_max() const { return is_waiting_ ? 8s : 1s; }
+
+    void interrupt_after(std::uint64_t count) {
+        std::size_t next = 0;  // in the log
+        (void)control_.run_until(
+            [&] {
+                read_notes();
+                for (; shared_.calls && next < shared_.calls->calls.size() && count != 0; ++next)
+                    count -= cluster_.host_of(shared_.calls->calls[next].caller).runs_tests ? 1 : 0;
+                return count == 0 || running_.empty();
+            },
+            bound_);
+        request<stop_tests>(trial_, running_);
+    }
 
     void read_notes() {
         notes_.advance([this](const trace& log, const traced_event& event) {
@@ -194,10 +209,21 @@ class first_run {
         times.now = control_.now();
         times.bound = bound_;
         call_review review = review_calls(log, times);
-        if (review.polled_call &&
-            !shared_.excuses.grant(excuse::poller,
+        if (!review.polled_call) return review;
+        call_review judged = review_calls(log, times, poller_rule::judged);
+        if (!shared_.excuses.grant(excuse::poller,
                                    call_text(cluster_, log.calls[*review.polled_call])))
-            review = review_calls(log, times, poller_rule::judged);
+            return judged;
+        // A poller explains the number of calls. It does not explain a request without an answer.
+        review.is_waiting = review.is_waiting || judged.is_waiting;
+        review.is_hung = review.is_hung || judged.is_hung;
+        for (const call_finding& each : judged.findings) {
+            const logged_call& request = log.calls[each.request];
+            if ((each.mistake == call_mistake::no_timeout ||
+                 each.mistake == call_mistake::never_answered) &&
+                !request.is_accepted && std::ranges::count(review.findings, each) == 0)
+                review.findings.push_back(each);
+        }
         return review;
     }
 
@@ -211,6 +237,17 @@ class first_run {
         return judge(review->findings);
     }
 
+    /// Whether tests that pass without the fault have failed, although no call of theirs has. They
+    /// have then seen other data, which a log would not explain.
+    [[nodiscard]] bool have_answers_changed() const {
+        const auto has_error = [this](const logged_call& it) {
+            return cluster_.host_of(it.caller).runs_tests && (it.has_failed || !it.end);
+        };
+        const std::vector<test_run> runs = runs_since(trial_.trace(), 0);
+        return !runs.empty() && !runs.front().end.failed_tests.empty() &&
+               std::ranges::none_of(shared_.calls->calls, has_error);
+    }
+
     bool judge(const std::vector<call_finding>& findings) {
         const call_log& log = *shared_.calls;
         for (const call_finding& each : findings) {
@@ -219,6 +256,8 @@ class first_run {
             // A power loss may have undone the first change, for example a rename.
             if (each.changed_node && has_lost_power(*each.changed_node))
                 verdict.listed_as = excuse::repeated_change;
+            if (verdict.listed_as == excuse::repeated_change && have_answers_changed())
+                verdict.listed_as.reset();
             const std::string subject = call_text(cluster_, call);
             const std::optional<excuse> reason = is_allowed(cluster_, verdict.check, call)
                                                      ? excuse::allowed_call
@@ -242,6 +281,7 @@ class first_run {
     }
 
     bool judge_tests() {
+        if (interruption_in(*shared_.parameters)) return true;
         for (const test_run& each : runs_since(trial_.trace(), 0)) {
             const std::string& only = shared_.parameters->value(only_test_parameter);
             if (each.end.failed_tests.empty() && only != "none" && shared_.test_starts.empty())

@@ -18,6 +18,7 @@
 #include <partita/trials/violation_kinds.hpp>
 
 #include "recovery/recovery.hpp"
+#include "side_modes.hpp"
 #include "test_lines.hpp"
 #include "test_phases.hpp"
 
@@ -71,7 +72,17 @@ class later_runs {
                                runs_since(trial.trace(), 0),
                                [](const test_run& it) { return !it.end.failed_tests.empty(); })) {}
 
-    bool run() { return recovers() && judge_first_calls(trial_, cluster_, bound_, positions_); }
+    bool run() {
+        if (!interruption_in(*shared_.parameters))
+            return recovers() && judge_first_calls(trial_, cluster_, bound_, positions_);
+        // The side trial for `leftovers`: only the interruption can be to blame here.
+        if (!run_once()) return true;
+        if (const auto failure = run_after(std::min<duration>(15s, bound_))) {
+            for (const std::string& each : failure->tests)
+                shared_.excuses.grant(excuse::leftovers, each);
+        }
+        return true;
+    }
 
    private:
     bool recovers() {
@@ -318,8 +329,30 @@ class later_runs {
     }
 
     bool excuse_leftovers(const rerun_failure& failure, const std::optional<logged_call>& cause) {
-        return shared_.excuses.grant(excuse::leftovers, failure.tests.front()) ||
+        return grant_by_experiment(shared_, excuse::leftovers, failure.tests.front(),
+                                   affected_calls()) ||
                blame(failure, cause, "");
+    }
+
+    /// The numbers of some calls of the first run, from the last one that has preceded all faults.
+    /// A test may have been interrupted at any of them.
+    [[nodiscard]] std::vector<std::string> affected_calls() const {
+        constexpr std::size_t nearest = 6;
+        constexpr std::size_t others_max = 6;
+        std::size_t count = 0;
+        std::optional<std::size_t> first;
+        for (const logged_call& each : calls()) {
+            if (each.begin.position >= positions_.first) break;
+            count += is_tester(each.caller) ? 1 : 0;
+            if (!first && count != 0 && (each.fault || each.has_failed)) first = count;
+        }
+        const std::size_t begin = std::max<std::size_t>(first.value_or(1), 2) - 1;
+        const std::size_t stride = (count - std::min(count, begin + nearest)) / others_max + 1;
+        std::vector<std::string> numbers;
+        for (std::size_t number = begin; number <= count;
+             number += numbers.size() < nearest ? 1 : stride)
+            numbers.push_back(std::to_string(number));
+        return numbers;
     }
 
     [[nodiscard]] std::optional<logged_call> allowed_cause(

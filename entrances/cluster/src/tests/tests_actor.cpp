@@ -15,6 +15,8 @@
 
 #include "job_reports.hpp"
 #include "operations/operated_actor.hpp"
+#include "request_watch.hpp"
+#include "side_modes.hpp"
 #include "test_lines.hpp"
 #include "test_tracker.hpp"
 
@@ -37,6 +39,8 @@ class tests_actor final : public operated_actor {
     }
 
     handling on_envelope(context& self, const envelope& message) override {
+        if (request_watch* const watch = requests_of(resources_, *options_.cluster))
+            watch->on_message(self.node(), message, self.now());
         if (receive_order(self, message)) return handling::handled;
         const message_type& type = *message.type;
         if (type == message_type_of<start_client>) {
@@ -72,6 +76,8 @@ class tests_actor final : public operated_actor {
     }
 
     void start(context& self) override {
+        if (omits_written_clients(resources_))
+            return self.note(program_exit{false, name() + " is left out"});
         boot_once(self);
         last_output_.clear();
         plain_match_.reset();

@@ -17,6 +17,7 @@
 #include "operation_texts.hpp"
 #include "operations/operator_state.hpp"
 #include "prober.hpp"
+#include "side_modes.hpp"
 #include "workload_phases.hpp"
 
 namespace partita::detail {
@@ -79,12 +80,22 @@ class final_read_check {
     [[nodiscard]] std::optional<std::string> lost_in(const client_history& reads) const {
         const workloads::workload& row = workload_.row();
         if (!workload_.is_durable) return std::nullopt;
-        const bool is_checked = row.lost_update != nullptr || row.review_reads != nullptr;
-        if (is_checked && workload_.has_other_clients && !row.only_grows &&
-            resources_of(trial_, cluster_).excuses.grant(excuse::own_clients, "durability"))
-            return std::nullopt;
-        const unwatched_scope unwatched;
-        return row.lost_update == nullptr ? std::nullopt : row.lost_update(history_.earlier, reads);
+        std::optional<std::string> loss;
+        if (row.lost_update != nullptr) {
+            const unwatched_scope unwatched;
+            loss = row.lost_update(history_.earlier, reads);
+        }
+        supervised_resources& shared = resources_of(trial_, cluster_);
+        // With written clients, the reads of such a row have not been reviewed.
+        const bool is_doubtful = loss || (row.review_reads != nullptr && trial_.is_disturbed() &&
+                                          !shared.excuses.refuses(excuse::own_clients));
+        if (!is_doubtful || !workload_.has_other_clients || row.only_grows ||
+            omits_written_clients(shared))
+            return loss;
+        if (grant_by_experiment(shared, excuse::own_clients, "durability")) return std::nullopt;
+        return loss.value_or("the same trial fails without the written clients (--set " +
+                             std::string(side_trial_parameter) + "=" +
+                             std::string(no_clients_value) + ")");
     }
 
     [[nodiscard]] static std::optional<broken_promise> as_loss(std::optional<std::string> text) {
@@ -312,6 +323,30 @@ void check_final_reads(live_trial& trial, const cluster_layout& cluster,
     // Without a fault, reads that never find anything are more likely a mistake in the file.
     if (!trial.is_disturbed() && !trial.trace().notes<workload_objection>().empty()) return;
     (void)note_problem(trial, cluster, final_read_check(trial, cluster, earlier_lines).run());
+}
+
+// The faults may also have decided which updates took effect, and so whether the store has a reason
+// to refuse. They have not if the last update has succeeded after all others had ended.
+bool withdraw_final_refusal(live_trial& trial, const cluster_layout& cluster,
+                            std::size_t earlier_lines) {
+    supervised_resources& shared = resources_of(trial, cluster);
+    const std::vector<granted_excuse> granted = shared.excuses.granted();
+    const auto refusal = std::ranges::find(granted, excuse::final_refusal, &granted_excuse::id);
+    if (refusal == granted.end() || shared.has_timed_out_call ||
+        cluster.workload->process_offset != 0)
+        return false;
+    client_history updates = split_history(trial, cluster, earlier_lines).earlier;
+    std::erase_if(updates, [](const client_operation& it) { return !is_update(it); });
+    if (!updates.empty()) {
+        const client_operation last = updates.back();
+        updates.pop_back();
+        const auto overlaps = [&](const auto& it) { return it.response_line > last.line; };
+        if (!workloads::is_acknowledged(last) || std::ranges::any_of(updates, overlaps))
+            return false;
+    }
+    if (shared.lab->wins_experiment(*refusal, {})) return false;
+    shared.excuses.withdraw(excuse::final_refusal);
+    return true;
 }
 
 bool check_early_reads(live_trial& trial, const cluster_layout& cluster,

@@ -26,4 +26,9 @@ void check_final_reads(live_trial&, const cluster_layout&, std::size_t earlier_l
 [[nodiscard]] bool check_early_reads(live_trial&, const cluster_layout&,
                                      const std::vector<client_history>& answers);
 
+/// Call after the final calls. Returns whether the excuse `final-refusal` has applied to one, and
+/// has lost its experiment.
+[[nodiscard]] bool withdraw_final_refusal(live_trial&, const cluster_layout&,
+                                          std::size_t earlier_lines);
+
 }  // namespace partita::detail

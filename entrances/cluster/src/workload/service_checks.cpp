@@ -10,6 +10,7 @@
 #include <partita/workloads/final_reads.hpp>
 
 #include "prober.hpp"
+#include "side_modes.hpp"
 #include "workload_phases.hpp"
 
 namespace partita::detail {
@@ -128,10 +129,10 @@ std::optional<recovery_failure> check_updates(live_trial& trial, const cluster_l
         return std::nullopt;
     const auto may_refuse = [&] {
         // A written client, even a final one, may hold the lock, or have taken the money.
+        supervised_resources& shared = resources_of(trial, cluster);
         return row.must_accept == nullptr || !row.must_accept(history.finals) ||
-               (workload.process_offset != 0 &&
-                resources_of(trial, cluster)
-                    .excuses.grant(excuse::own_clients, "a refused `" + function + "`"));
+               (workload.process_offset != 0 && !omits_written_clients(shared) &&
+                grant_by_experiment(shared, excuse::own_clients, "a refused `" + function + "`"));
     };
 
     prober store(trial, cluster);

@@ -12,6 +12,8 @@
 #include "disk_errors.hpp"
 #include "noted_failures.hpp"
 #include "operations/operator_state.hpp"
+#include "request_watch.hpp"
+#include "side_modes.hpp"
 
 namespace partita::detail {
 namespace {
@@ -331,6 +333,7 @@ void workload_clients::fail_job(context& self, const std::string& subject, const
 void workload_clients::on_timeout(context& self, client& caller) {
     const job_id job = caller.open->job;
     const bool is_command = caller.open->is_command;
+    resources_.has_timed_out_call = true;
     std::string reason = (is_command ? "the command did not exit" : "the adapter did not answer") +
                          std::string(" within ") + to_text(workload_.timeout);
     if (job != 0) {
@@ -454,7 +457,10 @@ void workload_clients::record_end(context& self, client& caller,
     record_event(
         self, workloads::response_line(request, process_of(caller), result.outcome, result.value));
     if (result.outcome == response_kind::unknown) ++caller.unknown_outcomes;
-    if (is_ok && workloads::is_update(request)) resources_.has_acknowledged = true;
+    if (is_ok && workloads::is_update(request)) {
+        resources_.has_acknowledged = true;
+        if (resources_.requests) resources_.requests->on_acknowledgement(self.node());
+    }
     if (workloads::is_update(request)) ++caller.updates;
     ended_.push_back(result);
     if (final_ || resources_.work_before_examination || !caller.open->is_sent) return;
@@ -567,9 +573,10 @@ void workload_clients::exit_if_idle(context& self) {
     notes_exit_ = false;
     const std::optional<final_phase> phase = std::exchange(final_, std::nullopt);
     if (phase && phase->is_first_read) return self.note(setup_done{});
-    if (const auto objection =
-            phase ? workloads::review(workload_.row(), ended_, workload_.has_other_clients)
-                  : std::nullopt)
+    if (const auto objection = phase ? workloads::review(workload_.row(), ended_,
+                                                         workload_.has_other_clients &&
+                                                             !omits_written_clients(resources_))
+                                     : std::nullopt)
         self.note(workload_objection{objection->text, objection->violation_kind});
     self.note(program_exit{false, workload_.host.name + " has ended all its operations"});
 }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include <partita/trials/account.hpp>
+#include <partita/trials/experiments.hpp>
 #include <partita/trials/host_names.hpp>
 
 namespace partita {
@@ -19,14 +20,6 @@ namespace {
 using gap_identity = std::tuple<std::string, std::string, std::string>;
 
 gap_identity identity_of_gap(const program_gap& gap) { return {gap.program, gap.call, gap.text}; }
-
-/// The first trial of a search that could have drawn this schedule. It keeps the number of
-/// processors, which the user may have set, and which can decide whether a program survives a gap.
-schedule first_of_search(const application& app, const schedule& input) {
-    auto parameters = input.application.parameters;
-    for (const char* const varied : {"seed", "latency", "start-bytes"}) parameters.erase(varied);
-    return undisturbed(app, std::move(parameters));
-}
 
 }  // namespace
 
@@ -55,18 +48,17 @@ std::optional<violation> despite_gaps(const application& app, const failure_afte
             uses.push_back(gap->program + " on " + host_name(app.host_names, each.node) + " used " +
                            gap_text(*gap));
     }
-    // A worker has usually run the first of these already, so it costs little.
-    std::vector<schedule> references{first_of_search(app, trial.input)};
-    if (schedule own = without_its_faults(trial.input); own != references.front())
-        references.push_back(std::move(own));
-    for (const schedule& each : references) {
-        if (suspects.empty()) break;
-        const outcome reference = run_trial(each);
-        if (reference.verdict != verdict::holds) continue;
+    using enum detail::experiment_answer;
+    const auto clears_all = [&](const schedule& variant) {
+        const outcome reference = run_trial(variant);
+        if (reference.verdict != verdict::holds) return no;
         for (const auto& note : reference.trace.notes<program_gap>())
             suspects.erase(identity_of_gap(note.value));
-    }
-    if (uses.empty() || !suspects.empty()) return std::nullopt;
+        return suspects.empty() ? yes : no;
+    };
+    if (uses.empty() ||
+        ask_variants(detail::variant::any_workload, {app, trial.input}, clears_all) != yes)
+        return std::nullopt;
     violation failure = trial.failure;
     for (const std::string& each : uses)
         add_warning(failure, each + ". The undisturbed trial meets this gap too, and holds");

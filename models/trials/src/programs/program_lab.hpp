@@ -1,5 +1,6 @@
 #pragma once
 
+#include <partita/trials/experiments.hpp>
 #include <partita/trials/side_trials.hpp>
 
 #include "trial_attachment.hpp"
@@ -17,14 +18,18 @@ class program_lab final : public trial_lab {
     void halt(const std::vector<node_id>&, duration) override;
     undisturbed_facts undisturbed(const undisturbed_plan&) override;
     bool progresses_after(const time_skip&) override;
+    bool wins_experiment(const granted_excuse&, const std::vector<std::string>& places) override;
 
    private:
-    void run_aside(const prepared_schedule&, std::span<const decision>, side_task&);
+    [[nodiscard]] experiment_answer answer_of(const schedule& variant, const granted_excuse&);
+    /// `job` may be null.
+    outcome run_aside(const prepared_schedule&, std::span<const decision>, side_task* job);
 
     const trial_parts& parts_;
     decision_set decisions_;
     undisturbed_cache own_cache_;  // unless the query has one
     undisturbed_cache& cache_;
+    std::map<std::string, std::uint32_t> own_answers_;  // of the variants with this trial's faults
 };
 
 }  // namespace partita::detail

@@ -10,9 +10,9 @@
 #include <partita/schedules/schedule.hpp>
 #include <partita/text/result.hpp>
 
-/// An *excuse* is a rule by which Partita disregards something that would be a failure, helps the
-/// system, or skips a check. Such a rule acts only after a grant(), so that the result names it.
-/// See docs/programs/excuses.md.
+/// An *excuse* is a rule by which Partita disregards something that would be a failure, or helps
+/// the system. Such a rule acts only after a grant(), so that the result names it. A skipped check
+/// is recorded in the same way. See docs/programs/excuses.md.
 namespace partita {
 
 /// Only code that names an excuse needs their list, which is in excuses.hpp, so a new excuse does
@@ -48,6 +48,7 @@ class refused_excuses {
     [[nodiscard]] static refused_excuses in(const application_reference&);
 
     [[nodiscard]] bool contains(excuse id) const { return (bits_ & bit_of(id)) != 0; }
+    void add(excuse id) { bits_ |= bit_of(id); }
 
    private:
     [[nodiscard]] static std::uint64_t bit_of(excuse id) {
@@ -71,6 +72,11 @@ class excuse_log {
     /// Returns whether the rule may act, and if so records that it has.
     bool grant(excuse, std::string_view subject = {});
 
+    [[nodiscard]] bool refuses(excuse id) const { return refused_.contains(id); }
+    /// Forgets the grants of an excuse that has lost its experiment, and refuses it from now on.
+    void withdraw(excuse);
+
+    [[nodiscard]] const std::vector<granted_excuse>& granted() const { return granted_; }
     /// Each once, in the order of their first grants.
     [[nodiscard]] std::vector<granted_excuse> take() { return std::exchange(granted_, {}); }
 

@@ -1,8 +1,10 @@
 #pragma once
 
 #include <array>
+#include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include <partita/schedules/excuse_log.hpp>
 
@@ -31,5 +33,13 @@ inline constexpr std::size_t test_messages_max = 200;
 
 /// Whether it only does what an operator would, and so applies to correct systems all the time.
 [[nodiscard]] bool is_routine_help(excuse);
+
+/// Whether it forgives nothing, and only leaves a check out. A result has it under `not tried`.
+[[nodiscard]] bool is_skipped_check(excuse);
+/// The sentences of those.
+[[nodiscard]] std::vector<std::string> skipped_checks_in(const excuse_counts&);
+
+/// Whether an earlier release had an excuse of that name, which stored files may therefore have.
+[[nodiscard]] bool is_deleted_excuse(std::string_view name);
 
 }  // namespace partita

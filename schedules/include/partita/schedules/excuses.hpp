@@ -19,7 +19,6 @@ enum class excuse : std::uint8_t {
     child_loss,
     policy_exit,
     operator_restart,
-    finished_service,
     child_crash,
     ended_children,
     goroutine_leak,
@@ -56,7 +55,6 @@ enum class excuse : std::uint8_t {
     loop_pause,
     real_time,
     // Of a search.
-    first_start,
     sensitive_to_time,
     other_order,
     known_failure,
@@ -76,6 +74,7 @@ enum class excuse : std::uint8_t {
     other_neighbour,
     overlapping_neighbour,
     neighbour_delay,
+    deleted,
     baseline,
 };
 

@@ -57,7 +57,7 @@ void finish_call(thread& self, long number, long outcome) {
     call_state& call = self.call;
     if (machine().traces_calls) {
         send(protocol::call_ended{number, outcome, as<std::uint32_t>(self.id), call.digest,
-                                  self.number},
+                                  self.number, std::exchange(machine().clock_reads, 0)},
              call.path);
         call.path.clear();
         call.digest = 0;

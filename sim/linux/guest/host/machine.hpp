@@ -78,6 +78,7 @@ struct machine_settings {
     /// A program has read random bytes, the date, or a directory whose order follows the seed.
     bool uses_chance = false;
     bool traces_calls = false;
+    std::uint64_t clock_reads = 0;  ///< see protocol::call_ended
     bool reports_limits = false;
 };
 machine_settings& machine();

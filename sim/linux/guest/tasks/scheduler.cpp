@@ -331,6 +331,7 @@ void count_clock_read() {
     spend_work(1);
     count_polling(1);
     ++self.polling.clock_reads;
+    ++machine().clock_reads;
     if (work_time == 0) return;
     scheduler->is_clock_ahead = true;
     scheduler->slice = traps_per_slice;

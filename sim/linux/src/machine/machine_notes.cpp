@@ -3,6 +3,8 @@
 #include <string>
 #include <string_view>
 
+#include <partita/runtime/clock_read.hpp>
+
 #include "../../protocol/machine_records.hpp"
 #include "guest_process.hpp"
 
@@ -29,6 +31,7 @@ void note_machine_record(context& self, const protocol::record& next, const prog
                          machine_warnings& warnings) {
     if (next.is<protocol::call_ended>()) {
         const auto call = next.as<protocol::call_ended>();
+        if (call.clock_reads != 0) self.note(clock_read{});
         self.note(system_call{.thread = call.thread,
                               .name = system_call_name(call.number),
                               .path = std::string(next.data),

@@ -548,3 +548,18 @@ bool partita::carries_data(const message_type& packet) {
     return packet.hash == message_type_of<detail::wire::tcp_data>.hash ||
            packet.hash == message_type_of<detail::wire::udp>.hash;
 }
+
+std::optional<partita::stream_part> partita::stream_part_in(const envelope& message) {
+    namespace wire = detail::wire;
+    const auto is = [&](const message_type& other) { return message.type->hash == other.hash; };
+    const bool is_reset = is(message_type_of<wire::tcp_reset>);
+    wire::fields packet;
+    if (!(is_reset || is(message_type_of<wire::tcp_data>) ||
+          is(message_type_of<wire::tcp_close>)) ||
+        !decode(message.payload, packet))
+        return std::nullopt;
+    return stream_part{.from_port = packet.from_port,
+                       .to_port = packet.to_port,
+                       .has_data = !packet.data.empty(),
+                       .is_reset = is_reset};
+}

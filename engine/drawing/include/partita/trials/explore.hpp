@@ -53,9 +53,8 @@ struct explore_options {
     /// If set, the search continues after `trials_max` trials, until it is saturated or has done
     /// this much work: trial_report::work, and a fixed amount for each trial.
     std::optional<std::uint64_t> work_max{};
-    /// Whether a failure that needs a fault in the very first start of a server counts even if
-    /// nothing had been acknowledged. Otherwise it is only listed in
-    /// explore_outcome::first_start_failures.
+    /// Whether faults reach every first start, in spite of declared_faults::spared_starts, and the
+    /// `setup:` commands. Their failures then end the search like any other.
     bool judges_first_start = false;
     /// Whether the search ends once many trials have all been the same, without a fault.
     bool ends_if_idle = false;
@@ -147,7 +146,8 @@ struct explore_outcome {
     std::vector<point_counts> inventory{};
     /// Whether all fault points have been tried, and the later trials have shown nothing new.
     bool is_saturated = false;
-    /// One for each symptom; see explore_options::judges_first_start.
+    /// The failures that may need a first start, one for each symptom. They would hide all others,
+    /// so the search goes on. Without explore_options::keeps_going, the first is `found` at the end.
     std::vector<std::pair<schedule, trial_report>> first_start_failures{};
     std::string unshared{};  ///< the first trial_tally::unshared that is not empty
     /// Those of `left_out` that make a search without a failure less than the user expects.
@@ -174,10 +174,6 @@ struct explore_outcome {
         shortfalls.push_back(text);
     }
 };
-
-/// Counts the trial under excuse::first_start, and lists it unless one with its failure is listed.
-/// Few users rank such a failure among their bugs, and it would hide the others.
-void list_first_start_failure(explore_outcome&, const schedule&, const trial_report&);
 
 /// The names for explore_options::parts_off.
 [[nodiscard]] std::vector<std::string> search_parts();

@@ -79,11 +79,10 @@ struct delay_threshold {
 /// of CPython do before they demand its lock. 0 if there is none. Runs a few trials.
 [[nodiscard]] duration time_slice_in(const application&, const schedule&, const traced_trial&);
 
-/// Whether a failure needs its delay only to wait for the disk: another thread syncs during one of
-/// its stalls, and the program holds with a much longer stall at the system call before that one,
-/// and at a sample of all others. Runs up to 30 trials.
-[[nodiscard]] bool is_race_with_disk(const application&, const schedule& failing,
-                                     const traced_trial&, runner&);
+/// Whether a failure needs its delay only to wait for a thread that sleeps, or for the disk: it
+/// holds if the stall is elsewhere. Runs a few dozen trials.
+[[nodiscard]] bool is_long_race(const application&, const schedule& failing, const traced_trial&,
+                                runner&);
 
 /// Two operations whose order a stall changes, each as a stall just before it.
 struct changed_order {

@@ -245,6 +245,7 @@ struct trial_bounds {
 struct declared_faults {
     std::string kinds;                       ///< in the syntax of `--kinds`; empty: the usual ones
     std::optional<std::uint32_t> tolerance;  ///< how many nodes may be faulty at once
+    std::vector<node_id> spared_starts{};    ///< a search leaves their first start alone
 };
 
 /// A command as Jepsen's checkers expect it. The values are EDN.

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <partita/runtime/ids.hpp>
+#include <partita/schedules/excuse_log.hpp>
 #include <partita/schedules/schedule.hpp>
 
 /// Some verdicts about programs need a comparison. A *side trial* supplies it: it runs in a world
@@ -34,6 +35,8 @@ struct undisturbed_facts {
 /// By the plan and the parameters that they depend on. It changes only what a trial costs.
 struct undisturbed_cache {
     std::map<std::string, undisturbed_facts> entries{};
+    /// The experiment_answer of each variant without faults, by its excuse and its schedule.
+    std::map<std::string, std::uint32_t> answers{};
 };
 
 /// From this effort on, a trial lets the rest of its time pass in leaps.
@@ -66,6 +69,11 @@ class trial_lab {
     [[nodiscard]] virtual undisturbed_facts undisturbed(const undisturbed_plan&) = 0;
     /// Runs this trial again with the skip, and returns side_task::has_progressed.
     [[nodiscard]] virtual bool progresses_after(const time_skip&) = 0;
+
+    /// Runs the experiment of an excuse, and returns whether that has won; see experiments.hpp.
+    /// Throws bound_reached if it cannot decide.
+    [[nodiscard]] virtual bool wins_experiment(const granted_excuse&,
+                                               const std::vector<std::string>& places) = 0;
 
     void end_setup(time_point now) {
         setup_effort = effort();

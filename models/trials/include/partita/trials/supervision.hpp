@@ -26,6 +26,8 @@ inline constexpr std::string_view first_start_parameter = "first-start";
 inline constexpr std::string_view setup_commands_value = "setup";
 /// With `off`, the files that the servers have written stay as they are after the set-up.
 inline constexpr std::string_view setup_sync_parameter = "setup-sync";
+/// Its value that syncs only those of declared_faults::spared_starts.
+inline constexpr std::string_view spared_starts_value = "spared";
 /// `auto`, `off` or a duration; see delay_threshold_of(). No trial depends on it.
 inline constexpr std::string_view delay_max_parameter = "delay-max";
 /// Any value but 0 changes the random bytes that programs get after the set-up.
@@ -71,6 +73,7 @@ struct current_faults {
     std::set<node_id> out{};   ///< those of `nodes` that are down, halted or cut off
 };
 
+class request_watch;
 class trial_lab;
 struct host_state;
 struct machine_errand;
@@ -86,6 +89,10 @@ struct supervised_resources : trial_resources {
     std::function<bool(node_id)> has_disk_fault{};
     /// The nodes whose program has had a disk error since its start, and so may refuse work.
     std::set<node_id> impaired{};
+    std::shared_ptr<request_watch> requests{};  ///< null without `disk-exits=restart`
+    /// The first exit with an error that a restart policy has followed, after the server's start.
+    std::optional<std::pair<node_id, time_point>> late_exit{};
+    bool has_timed_out_call = false;  ///< of a generated workload
     std::function<current_faults()> faults{};
     duration longest_outage{0};  ///< see trial_tally
     /// The servers that have done their work during the set-up and exited. They stay down.

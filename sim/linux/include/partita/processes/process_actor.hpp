@@ -351,6 +351,16 @@ class process_actor : public behaviour {
 
 /// Whether such a packet carries bytes that a program has sent.
 [[nodiscard]] bool carries_data(const message_type&);
+
+/// What a packet of TCP does to its stream.
+struct stream_part {
+    std::uint32_t from_port = 0;
+    std::uint32_t to_port = 0;
+    bool has_data = false;
+    bool is_reset = false;
+};
+/// Nothing unless the message carries data, or closes or resets a connection.
+[[nodiscard]] std::optional<stream_part> stream_part_in(const envelope&);
 /// For application::read_requests.
 [[nodiscard]] std::unique_ptr<request_reader> make_request_reader();
 /// For application::share_machines.
