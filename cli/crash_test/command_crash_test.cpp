@@ -144,9 +144,9 @@ std::vector<std::string> untried_kinds(const crash_arguments& args, const unlist
         unlisted.late_points
             ? "crashes at the later prints and changes of attributes or memory, which are too many"
             : "",
-        unlisted.late_children ? "what the command's children do after it has exited" : "",
-        unlisted.late_timers ? "a commit or a writeback that comes some seconds after its time"
-                             : "",
+        unlisted.late_children ? "what the command's children do later: they were still running "
+                                 "when the wait for them ended"
+                               : "",
         unlisted.other_mount ? "a rename or a link between two file systems of this computer: "
                                "Linux refuses it, and `mv` then copies the file"
                              : "",
@@ -210,8 +210,9 @@ std::string meaning_of(const deviation& line) {
     if (line.action == "withhold") return "  (the disk loses this change)";
     if (line.action == "keep") return "  (the disk keeps this change)";
     if (line.action != "crash") return "";
-    return line.site.parts().place() != "timer command_ended" ? "  (power loss)"
-                                                              : "  (power loss after the command)";
+    const std::string place(line.site.parts().place());
+    if (place == "timer children_ended") return "  (power loss after the command's children)";
+    return place == "timer command_ended" ? "  (power loss after the command)" : "  (power loss)";
 }
 
 std::string format_failure(const crash_report& report, std::size_t index) {

@@ -247,6 +247,10 @@ doctor_report report_of(const application& app, const trace& events) {
         report.crashes.insert(child.program + " on " + host_name(app.host_names, host) +
                               " was killed by " + child.signal);
     }
+    for (const traced_event& each : events.events()) {
+        if (const auto problem = sanitizer_finding(app.host_names, events, each))
+            report.crashes.insert(problem->explanation);
+    }
     return report;
 }
 
@@ -275,7 +279,7 @@ void note_orphans(const application& app, const trace& events, doctor_report& re
     if (machines.empty()) return;
     if (!report.notes) report.notes.emplace();
     report.notes->push_back("a command on " + joined(machines) +
-                            " left other processes behind, which were killed. If one is a "
+                            " left other processes behind. If one is a "
                             "server, it needs a line `node`, and must stay in the foreground");
 }
 

@@ -119,7 +119,7 @@ class crash_search {
         search_result& common = loop_.result;
         common.trials = trials_;
         common.facts.inconclusive = result_.unlisted_failures;
-        common.facts.lack = lack_of_states(result_);
+        common.facts.lack = lack_of_states(result_, options_);
         const state_counts all = result_.all();
         if (all.tried != all.listed || all.unlisted_max != 0 || all.is_listing_cut)
             common.shortfalls.push_back("the states beyond " + grouped(all.tried) + ", at a bound");
@@ -173,8 +173,6 @@ class crash_search {
             return nullptr;
         }
         result_.reads_input = has_check_read_input(first);
-        result_.unlisted.late_children =
-            loop_.result.excuses.trials_of(excuse::ended_children) != 0;
         base_ = with_named_events(base_, first);
         workspace space;
         recorded_trial second = record_trial(base_, crash_window::command, space);
@@ -230,7 +228,6 @@ class crash_search {
              .states_per_point_max = options_.states_per_point_max,
              .must_stop = [&] { return interruptions::came() != 0 || real_clock::now() >= end; }});
         result_.listing_seconds += seconds_since(start);
-        if (listing.relies_on_timers) result_.unlisted.late_timers = true;
         counts.points += listing.points;
         counts.cut_points += listing.cut_points;
         counts.cut_kills += listing.cut_kills;
@@ -527,11 +524,21 @@ state_counts crash_counts::all() const {
     return sum;
 }
 
-std::optional<violation> lack_of_states(const crash_counts& counts) {
+std::optional<violation> lack_of_states(const crash_counts& counts, const crash_options& options) {
     if (counts.undisturbed.violation) return counts.undisturbed.violation;
     if (counts.command.tried == 0)
         return bound_violation("no state was tried", "the budget is too small");
-    if (counts.changes_files || counts.command.is_listing_cut) return std::nullopt;
+    // A large write between two syncs has more states than any bound, so the usual selection of a
+    // power loss is a verdict, as that of a random search is.
+    const state_counts all = counts.all();
+    const bool lacks_usual_selection =
+        all.cut_points != 0 && options.states_per_point_max < crash_options{}.states_per_point_max;
+    if (all.tried != all.listed || all.is_listing_cut || all.cut_kills != 0 ||
+        counts.unlisted.late_points || lacks_usual_selection) {
+        return bound_violation("not all explored",
+                               "a bound has ended the test after " + counted(all.tried, "state"));
+    }
+    if (counts.changes_files) return std::nullopt;
     return bound_violation("no file changes",
                            "the command changes no file, so no crash could fail the check");
 }

@@ -57,7 +57,7 @@ struct crash_counts {
 };
 
 /// Why a search without a failure has no verdict.
-[[nodiscard]] std::optional<violation> lack_of_states(const crash_counts&);
+[[nodiscard]] std::optional<violation> lack_of_states(const crash_counts&, const crash_options&);
 
 /// Its bugs begin with the violations, and those with the simplest.
 struct crash_search_result : search_result, crash_counts {};

@@ -12,7 +12,7 @@ namespace {
 void start_test_job(context& self, const command_group::machine& jobs, const std::string& name,
                     const word_list& command, std::uint64_t seed) {
     self.note(command_start{name});
-    job_options options{.is_workload = true};
+    job_options options{.is_workload = true, .keeps_children = true};
     if (seed != 0) options.seed = seed;
     jobs.start(self, command, options);
 }
@@ -141,6 +141,7 @@ void command_group::advance(context& self) {
 
 void command_group::on_exit(context& self, job_id job, const program_end& end) {
     const launch ended = std::move(running_.extract(job).mapped());
+    if (end.children_run_on) left_.insert(job);
     self.note(command_end{ended.name, end.description});
     if (ended.rules == nullptr && end.status != 0) {
         const std::string subject = "`" + ended.name + "` on " + host_.address.name;
@@ -166,6 +167,7 @@ void command_runner::on_errand(context& self, const machine_errand& request) {
 
 void command_runner::on_exit(context& self, job_id job, const program_end& end) {
     const machine_errand request = std::move(running_.extract(job).mapped());
+    if (end.children_run_on) left_.insert(job);
     self.note(command_end{request.name, end.description});
     if (request.action != machine_errand::kill) judge_test_command(self, request.name, end);
     jobs_.send(request.node, {machine_errand::ended, request.number, self.node()});

@@ -3,6 +3,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 
 #include "cluster_actor.hpp"
@@ -33,7 +34,9 @@ class command_group {
     /// No start() follows.
     void finish(context&);
 
-    [[nodiscard]] bool owns(job_id job) const { return running_.contains(job); }
+    [[nodiscard]] bool owns(job_id job) const {
+        return running_.contains(job) || left_.contains(job);
+    }
     /// The oldest job that is running on this machine, or 0.
     [[nodiscard]] job_id oldest() const;
     /// Asks the machine of a command what it waits for. Returns false if no other has one.
@@ -65,6 +68,7 @@ class command_group {
     machine jobs_;
     std::deque<launch> waiting_;
     std::map<job_id, launch> running_;
+    std::set<job_id> left_;       // have ended, but their children may print
     std::optional<launch> last_;  // the `eventually_` or `finally_` command that a step selected
     job_id next_remote_number_ = first_remote_number;
     bool has_had_driver_ = false;
@@ -80,7 +84,9 @@ class command_runner {
 
     /// Requires: its action is `run` or `kill`.
     void on_errand(context&, const machine_errand&);
-    [[nodiscard]] bool owns(job_id job) const { return running_.contains(job); }
+    [[nodiscard]] bool owns(job_id job) const {
+        return running_.contains(job) || left_.contains(job);
+    }
     /// The oldest job that is running, or 0.
     [[nodiscard]] job_id oldest() const { return running_.empty() ? 0 : running_.begin()->first; }
     /// Requires: owns().
@@ -89,6 +95,7 @@ class command_runner {
    private:
     command_group::machine jobs_;
     std::map<job_id, machine_errand> running_;  // its action is `kill` once it has been killed
+    std::set<job_id> left_;                     // have ended, but their children may print
 };
 
 }  // namespace partita::detail

@@ -14,6 +14,8 @@ struct command_begins {};
 PARTITA_MESSAGE(command_begins)
 struct command_ended {};
 PARTITA_MESSAGE(command_ended)
+struct children_ended {};
+PARTITA_MESSAGE(children_ended)
 struct check_begins {};
 PARTITA_MESSAGE(check_begins)
 struct check_ended {};
@@ -33,6 +35,7 @@ class crash_actor final : public process_actor {
             *recorder() = {.window = recorder()->window};
         if (options_.restore) options_.restore(*self.storage().volume());
         boot(self);
+        distrust_timers(*self.storage().volume());
         if (!options_.is_first_start) return;
         if (options_.setup.empty() || options_.restore) return self.note(setup_done{});
         self.note(setup_start{options_.setup});
@@ -48,12 +51,11 @@ class crash_actor final : public process_actor {
             recording()->add_moment(event);
         const handling status = handle(self, message);
         if (recording() == nullptr) return status;
-        if (*message.type == message_type_of<command_ended> ||
-            *message.type == message_type_of<check_ended>) {
+        if (ends_command(*message.type) || *message.type == message_type_of<check_ended>) {
             recording()->finish(event);
             recorder()->has_ended = true;
         } else if (is_running_ && !is_at_crash_point()) {
-            // Otherwise all that precedes a long sleep would be durable at the next site.
+            // Otherwise all that precedes a long sleep would be expected at the next site.
             recording()->add_moment("after " + self.node().name() + " " + event);
         }
         return status;
@@ -65,6 +67,11 @@ class crash_actor final : public process_actor {
     [[nodiscard]] disk_recording* recording() const {
         const bool is_open = recorder() != nullptr && recorder()->disk && !recorder()->has_ended;
         return is_open ? &*recorder()->disk : nullptr;
+    }
+
+    [[nodiscard]] bool ends_command(const message_type& type) const {
+        return type == message_type_of<children_ended> ||
+               (type == message_type_of<command_ended> && !has_left_children_);
     }
 
     void open_window(context& self, crash_window window, std::string_view output) {
@@ -82,9 +89,14 @@ class crash_actor final : public process_actor {
             sync_disk(self);
             open_window(self, crash_window::command, "");
             run(self, options_.program.command, "");
-        } else if (type == message_type_of<command_ended>) {
+        } else if (ends_command(type)) {
             open_window(self, crash_window::end, output_);
             self.note(phase_end{});
+        } else if (type == message_type_of<command_ended>) {
+            return handling::handled;  // a schedule may name this site
+        } else if (type == message_type_of<end_children>) {
+            if (recorder() != nullptr && is_running_) recorder()->unlisted.late_children = true;
+            kill_children(self);
         } else if (type == message_type_of<begin_check>) {
             (void)decode(message.payload, check_);
             self.send_after(duration{0}, check_begins{});
@@ -107,7 +119,7 @@ class crash_actor final : public process_actor {
     void run(context& self, const word_list& command, const std::string& input) {
         is_running_ = true;
         self.note(program_start{subject()});
-        start_program(self, command, input);
+        start_program(self, command, {.input = input, .keeps_children = !is_checking_});
     }
 
     [[nodiscard]] std::string subject() const { return is_checking_ ? "the check" : "the command"; }
@@ -160,7 +172,8 @@ class crash_actor final : public process_actor {
     }
 
     void on_end(context& self, const program_end& end) override {
-        is_running_ = false;
+        is_running_ = end.children_run_on;
+        has_left_children_ = has_left_children_ || end.children_run_on;
         if (is_checking_ && end.has_read_input) self.note(reached{std::string(input_mark)});
         self.note(program_exit{end.status != 0, subject() + " " + end.description});
         if (end.status != 0) attach_failure(self, end, subject(), subject());
@@ -169,6 +182,11 @@ class crash_actor final : public process_actor {
         } else {
             self.send_after(unmapping_time, command_ended{});
         }
+    }
+
+    void on_children_end(context& self) override {
+        is_running_ = false;
+        self.send_after(unmapping_time, children_ended{});
     }
 
     void on_killed(context& self, const program_end& end) override {
@@ -181,6 +199,7 @@ class crash_actor final : public process_actor {
     std::string output_;  // of the command, for a recorder
     bool is_checking_ = false;
     bool is_running_ = false;
+    bool has_left_children_ = false;   // the command
     bool has_changed_memory_ = false;  // since the boot
 };
 

@@ -28,6 +28,9 @@ struct begin_check {
     std::string input;
 };
 PARTITA_MESSAGE(begin_check, input)
+/// Kills the processes that the command has left running; phase_end follows.
+struct end_children {};
+PARTITA_MESSAGE(end_children)
 
 // Notes.
 
@@ -38,7 +41,8 @@ struct command_output {
 PARTITA_MESSAGE(command_output, bytes)
 struct check_start {};
 PARTITA_MESSAGE(check_start)
-/// Follows the end of the command or the check, after the last site at which that can crash.
+/// Follows the end of the check, or of the command and its children, after the last site at which
+/// that can crash.
 struct phase_end {};
 PARTITA_MESSAGE(phase_end)
 

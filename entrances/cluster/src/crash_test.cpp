@@ -20,8 +20,8 @@
 #include "cluster_lines.hpp"
 #include "crash_actor.hpp"
 #include "disk_errors.hpp"
+#include "left_children.hpp"
 #include "loop_pauses.hpp"
-#include "noted_excuses.hpp"
 #include "noted_failures.hpp"
 #include "phases.hpp"
 #include "program_assertions.hpp"
@@ -139,11 +139,16 @@ struct crash_progress {
     bool is_checking = false;
     bool has_phase_ended = false;
     bool is_cut_short = false;  ///< by a fault, since the phase began
+    bool has_children = false;  ///< the command has exited, and they have run on
     std::string output{};
     // The first failure of each.
     std::optional<traced_event> setup_failure{};
     std::optional<traced_event> command_failure{};
     std::optional<traced_event> check_failure{};
+    // What no exit code shows: the first report of a sanitizer, or crash of a child of the command.
+    std::optional<finding> command_defect{};
+    std::optional<finding> check_defect{};
+    std::optional<finding> late_abort{};  ///< of a child that has outlived the command
 
     void read(const trace& log) {
         for (; events_read < log.events().size(); ++events_read) {
@@ -167,6 +172,23 @@ struct crash_progress {
         const auto end = note_in<program_exit>(log, event);
         auto& failure = is_checking ? check_failure : command_failure;
         if (end && end->is_failure && !failure) failure = event;
+        if (note_in<jobs_with_children>(log, event)) has_children = true;
+        auto& defect = is_checking ? check_defect : command_defect;
+        if (!defect) defect = sanitizer_finding(crash_hosts(), log, event);
+        if (const auto child = note_in<child_crash>(log, event); child && is_set_up && !is_checking)
+            read_crash(log, event, *child);
+    }
+
+    /// The command may expect that a child aborts, but only while it is there to see it.
+    void read_crash(const trace& log, const traced_event& event, const child_crash& child) {
+        const bool is_abort = is_deliberate_end(child.signal, log.failure_at(event));
+        auto& first = is_abort ? late_abort : command_defect;
+        if (first || (is_abort && !has_children)) return;
+        first = finding{.kind = "child crashed",
+                        .explanation = "the command's child " + child.program + " was killed by " +
+                                       child.signal + description_of(log, event, ""),
+                        .citation = {.event = event.id.value},
+                        .failure = failure_of(log, event)};
     }
 };
 
@@ -215,10 +237,10 @@ class crash_phases {
         end_faults();
         if (!await_phase()) return std::nullopt;
         if (progress_.command_failure && !trial_.is_disturbed()) return std::nullopt;
-        if (progress_.command_failure && has_given_up(trial_.trace(), *progress_.command_failure))
+        if (progress_.has_children) await_children();
+        if ((progress_.late_abort && trial_.is_disturbed()) ||
+            (progress_.command_failure && has_given_up(trial_.trace(), *progress_.command_failure)))
             excuses().grant(excuse::command_exit);
-        if (!trial_.trace().notes<program_orphans>().empty())
-            excuse_ended_children(excuses(), "the command");
         return progress_.output;
     }
 
@@ -228,7 +250,7 @@ class crash_phases {
             end_faults();
             trial_.take("wait 1ms");  // as in set_up()
             progress_.read(trial_.trace());
-            progress_.has_phase_ended = false;
+            progress_.has_phase_ended = progress_.has_children = false;
             progress_.is_cut_short = progress_.is_down;
             request(trial_, {node_}, begin_check{input});
         } while (await_phase() && progress_.is_cut_short && !progress_.check_failure);
@@ -254,9 +276,27 @@ class crash_phases {
         return control_.run_until(is_over, bound_);
     }
 
-    /// Returns whether the command or the check has ended, in any way.
+    [[nodiscard]] bool is_phase_over() const {
+        return progress_.has_phase_ended || progress_.is_cut_short;
+    }
+
+    /// Those that remain are killed, so that the check finds what a kill leaves.
+    void await_children() {
+        const auto have_ended = [&] {
+            progress_.read(trial_.trace());
+            return is_phase_over();
+        };
+        if (!have_ended()) wait_for_children(trial_, {node_}, have_ended, bound_);
+        if (have_ended()) return;
+        end_faults();
+        request<end_children>(trial_, {node_});
+        if (!control_.run_until(have_ended, bound_))
+            throw bound_reached{"the children of the command did not end after a kill"};
+    }
+
+    /// Returns whether the first process of the command or the check has ended, in any way.
     bool await_phase() {
-        const auto has_ended = [&] { return progress_.has_phase_ended || progress_.is_cut_short; };
+        const auto has_ended = [&] { return is_phase_over() || progress_.has_children; };
         if (wait_until(has_ended)) return true;
         // A fault may have lasted for all that time.
         for (std::size_t ended = 0; ended != control_.deviations_met();) {
@@ -313,16 +353,19 @@ std::optional<finding> failed_phase(const trace& log, const std::optional<traced
 }
 
 std::optional<finding> check_crash_state(const evidence& facts) {
-    return failed_phase(facts.trace, progress_in(facts.trace).check_failure, "check");
+    const crash_progress progress = progress_in(facts.trace);
+    const auto failure = failed_phase(facts.trace, progress.check_failure, "check");
+    return failure ? failure : progress.check_defect;
 }
 
 std::optional<finding> check_crash_command(const evidence& facts) {
-    std::optional<traced_event> exit = progress_in(facts.trace).command_failure;
+    const crash_progress progress = progress_in(facts.trace);
+    std::optional<traced_event> exit = progress.command_failure;
     const auto refused = refused_excuses::parse(facts.settings.value(no_excuse_parameter)).value();
-    if (exit && facts.is_disturbed && has_given_up(facts.trace, *exit) &&
-        !refused.contains(excuse::command_exit))
-        exit.reset();
-    return failed_phase(facts.trace, exit, "command");
+    const bool may_give_up = facts.is_disturbed && !refused.contains(excuse::command_exit);
+    if (exit && may_give_up && has_given_up(facts.trace, *exit)) exit.reset();
+    if (auto failure = failed_phase(facts.trace, exit, "command")) return failure;
+    return progress.command_defect || may_give_up ? progress.command_defect : progress.late_abort;
 }
 
 std::optional<violation> excuse_crash_failure(const trace& log, const violation& failure) {
@@ -401,9 +444,8 @@ application crash_test() {
 void unlisted_states::add(const unlisted_states& other) {
     for (const auto flag : {&unlisted_states::between_stores, &unlisted_states::lost_attributes,
                             &unlisted_states::cut_in_memory, &unlisted_states::late_points,
-                            &unlisted_states::late_children, &unlisted_states::late_timers,
-                            &unlisted_states::other_mount, &unlisted_states::other_order,
-                            &unlisted_states::other_errors})
+                            &unlisted_states::late_children, &unlisted_states::other_mount,
+                            &unlisted_states::other_order, &unlisted_states::other_errors})
         this->*flag = this->*flag || other.*flag;
 }
 

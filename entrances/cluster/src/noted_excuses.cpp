@@ -59,11 +59,6 @@ std::optional<std::uint64_t> exit_without_cause(live_trial& trial, supervised_re
 
 }  // namespace
 
-void excuse_ended_children(excuse_log& excuses, std::string_view program) {
-    if (!excuses.grant(excuse::ended_children, program))
-        throw bound_reached{"a program has left processes running"};
-}
-
 void grant_noted_excuses(live_trial& trial, const cluster_layout& cluster,
                          const settings& parameters) {
     const trace& log = trial.trace();
@@ -74,9 +69,6 @@ void grant_noted_excuses(live_trial& trial, const cluster_layout& cluster,
     if (machines.empty()) return;
     excuse_log& excuses = resources_of(*trial.control()->find(machines.front())).excuses;
     for (const traced_event& each : log.events()) {
-        if (note_in<program_orphans>(log, each) &&
-            cluster.host_of(each.node).role != host_role::server)
-            excuse_ended_children(excuses, cluster.name_of(each.node));
         if (const auto leak = note_in<goroutine_leak>(log, each)) {
             for (const runtime_stack& stuck : leak->goroutines)
                 excuses.grant(excuse::goroutine_leak, stuck.frames.front().line);

@@ -32,6 +32,7 @@
 #include "cluster_control.hpp"
 #include "cluster_file.hpp"
 #include "containers/host_state.hpp"
+#include "left_children.hpp"
 #include "loop_pauses.hpp"
 #include "noted_excuses.hpp"
 #include "operations/cluster_offers.hpp"
@@ -159,6 +160,7 @@ void start_host(const cluster_layout& cluster, node& here, const settings& param
         if (each.role != host_role::server) {
             options.host.program.faulty_children =
                 cluster.is_one_program ? faulty_children::all : faulty_children::none;
+            options.host.program.keeps_children = true;
         }
         const auto make_actor = each.runs_tests ? make_tests_actor : make_cluster_actor;
         here.spawn_behaviour(cluster_actor_name, make_actor(here, std::move(options)));
@@ -479,6 +481,7 @@ application runnable_cluster(const shared_file& file) {
     }
     app.epilogue = [file](live_trial& trial, const settings& it) {
         finish_cluster(trial, *file->layout(it), *recovery_bound(it.value("recovers")));
+        finish_children(trial, *file->layout(it), *recovery_bound(it.value("recovers")));
         grant_noted_excuses(trial, *file->layout(it), it);
     };
     app.faulty_clients = nodes_where(usual, [](const cluster_host& it) { return it.is_faulty; });

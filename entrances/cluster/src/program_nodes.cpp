@@ -20,6 +20,7 @@
 
 #include "ageing.hpp"
 #include "loop_pauses.hpp"
+#include "noted_failures.hpp"
 
 namespace partita {
 namespace {
@@ -182,8 +183,11 @@ application with_programs(application app) {
                 return joined_names(
                     it.stacks, [](const runtime_stack& each) { return to_text(each); }, "; ");
             })
+            .tells<program_finding>([](const program_finding& it) {
+                return "has a finding of the sanitizer of " + it.program;
+            })
             .tells<child_finding>([](const child_finding& it) {
-                return "loses a child: " + it.program + " fails with a finding of its sanitizer";
+                return "has a finding of the sanitizer of its child " + it.program;
             });
     app.told.insert(app.told.end(), formats.told.begin(), formats.told.end());
     app.excuse = [](const trace& events, const violation& failure) {
@@ -250,6 +254,19 @@ std::optional<std::string> first_gap(const name_map& hosts, const trace& events,
             return gap->program + " on " + host_name(hosts, each.node) + " used " + gap_text(*gap);
     }
     return std::nullopt;
+}
+
+std::optional<finding> sanitizer_finding(const name_map& hosts, const trace& events,
+                                         const traced_event& event) {
+    const auto own = note_in<program_finding>(events, event);
+    const auto child = note_in<child_finding>(events, event);
+    if (!own && !child) return std::nullopt;
+    return finding{.kind = "sanitizer report",
+                   .explanation = (own ? own->program : child->program) + " on " +
+                                  host_name(hosts, event.node) + " has a report of a sanitizer" +
+                                  detail::description_of(events, event, ""),
+                   .citation = {.event = event.id.value},
+                   .failure = detail::failure_of(events, event)};
 }
 
 std::optional<violation> after_gap(const violation& failure,

@@ -91,6 +91,13 @@ std::optional<finding> check_exits(const cluster_layout& cluster, const evidence
     return exit;
 }
 
+/// A report of a sanitizer that no exit code shows.
+std::optional<finding> check_sanitizers(const name_map& hosts, const evidence& facts) {
+    return first_finding<program_finding>(facts.trace, [&](const auto& event, const auto&) {
+        return sanitizer_finding(hosts, facts.trace, event);
+    });
+}
+
 std::optional<finding> check_children(const name_map& hosts, const evidence& facts) {
     const auto explain = [&](const traced_event& event, const auto& child, const std::string& end) {
         return child.program + " (process " + std::to_string(child.process) + ") on " +
@@ -224,7 +231,10 @@ std::vector<property> cluster_properties(const std::shared_ptr<const cluster_fil
         {"deadlocks", "no threads wait for each other indefinitely",
          [hosts](const evidence& facts) { return check_deadlocks(hosts, facts); }},
         {"exits", "no server exits, and clients exit with code 0",
-         [file](const evidence& facts) { return check_exits(file->usual_layout(), facts); }},
+         [file, hosts](const evidence& facts) {
+             const auto exit = check_exits(file->usual_layout(), facts);
+             return exit ? exit : check_sanitizers(hosts, facts);
+         }},
         {"children", "no child process dies of SIGSEGV, a similar signal or a sanitizer",
          [hosts](const evidence& facts) { return check_children(hosts, facts); },
          unless_off("children")}};

@@ -239,6 +239,9 @@ std::optional<finding> check_protocol(const evidence& facts) {
         return finding{
             .kind = error->kind, .explanation = failure->description, .failure = *failure};
     }
+    for (const traced_event& each : facts.trace.events()) {
+        if (auto report = sanitizer_finding({}, facts.trace, each)) return report;
+    }
     return std::nullopt;
 }
 

@@ -3,7 +3,8 @@
 #include "records.hpp"
 
 /// Records about the machine and its jobs. A job is a command that the simulator has started, with
-/// all its descendants. As in a container, it ends with its first process.
+/// all its descendants. As in a container, it ends with its first process, unless it keeps its
+/// children.
 namespace partita::protocol {
 
 constexpr record_kind machine_record(std::uint16_t code) { return {subject::machine, code}; }
@@ -79,6 +80,8 @@ struct start_job {
     /// Unless 0, the process belongs to this running job, and gets its signals. Only its standard
     /// streams and its end have the number `job`.
     std::uint32_t joined_job = 0;
+    /// Its other processes outlive the first, unless a `signal_job` has asked that to end.
+    std::uint32_t keeps_children = 0;
 };
 
 struct signal_job {
@@ -201,15 +204,21 @@ struct job_output {
     std::uint32_t stream = 0;
 };
 
-/// All processes of the job have ended.
+/// The first process of the job has ended, and so have the others unless they run on.
 struct job_ended {
     static constexpr record_kind kind = machine_record(13);
     std::uint32_t job = 0;
-    std::int32_t status = 0;           ///< of its first process, as from wait()
-    std::uint32_t left_children = 0;   ///< how many processes outlived it and were killed
-    std::int32_t handled_fault = 0;    ///< SIGSEGV or SIGBUS, if it ended within the handler
-    std::uint32_t has_read_input = 0;  ///< or has tried to
-    std::uint32_t follows_job = 0;     ///< it has outlived the first process of its joined_job
+    std::int32_t status = 0;            ///< of its first process, as from wait()
+    std::uint32_t left_children = 0;    ///< how many processes outlived it
+    std::int32_t handled_fault = 0;     ///< SIGSEGV or SIGBUS, if it ended within the handler
+    std::uint32_t has_read_input = 0;   ///< or has tried to
+    std::uint32_t follows_job = 0;      ///< it has outlived the first process of its joined_job
+    std::uint32_t children_run_on = 0;  ///< `job_emptied` follows when they have ended
+};
+
+struct job_emptied {
+    static constexpr record_kind kind = machine_record(47);
+    std::uint32_t job = 0;
 };
 
 /// A process other than the first of its job died of SIGSEGV or a similar signal. Data: its name.
@@ -220,12 +229,13 @@ struct process_crashed {
     std::int32_t handled_fault = 0;  ///< as in `job_ended`
 };
 
-/// A process with a sanitizer, other than the first of its job, exited with a code other than 0.
-/// Data: its name.
-struct sanitized_exit {
+/// A part of a sanitizer's report, wherever that is written to. Data: the name of the process, a
+/// null byte and the bytes.
+struct sanitizer_output {
     static constexpr record_kind kind = machine_record(46);
     std::uint32_t job = 0;
     std::int32_t process = 0;
+    std::uint32_t is_child = 0;  ///< the simulator has not started it
 };
 
 /// A program used something that is not simulated. Data: the name of the program, the name of the

@@ -45,7 +45,7 @@ constexpr table_row process_rows[] = {
     PARTITA_CALL(process_vm_readv).absent(EPERM, in_container),
     PARTITA_CALL(process_vm_writev).absent(EPERM, in_container),
     PARTITA_CALL(kcmp).absent(EPERM, in_container),
-    PARTITA_CALL(ptrace).refused(EPERM, "debugging another process is not simulated"),
+    PARTITA_CALL(ptrace).partial("any use but the leak check of a sanitizer"),
     PARTITA_CALL(seccomp).absent(ENOSYS, "optional in Linux"),
     PARTITA_CALL(rt_sigaction),
     PARTITA_CALL(rt_sigprocmask),

@@ -120,6 +120,8 @@ volume_request::write pages_of(volume_request::write whole, std::uint64_t first,
 
 // ---- recording ---------------------------------------------------------------------------------
 
+void distrust_timers(volume_port& volume) { as_simulated(volume).distrust_timers(); }
+
 disk_recording::disk_recording(volume_port& volume) {
     simulated_volume& simulated = as_simulated(volume);
     PARTITA_ASSERT(simulated.clock() != nullptr);

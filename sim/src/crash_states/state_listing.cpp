@@ -225,8 +225,6 @@ class state_lister {
         if (is_covered_by_next(point)) return;
         durable_disk disk = cursor_.volume().durable();
         disk.age(entries_[point].time);
-        if (disk.agings() != cursor_.log().start.durable().agings())
-            result_.relies_on_timers = true;
         std::set<std::size_t> listed;
         const change_number last_old = last_listed_change_;
         const double ordered_max = add_ordered_losses(point, disk, listed);

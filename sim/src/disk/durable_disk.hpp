@@ -80,10 +80,8 @@ class durable_disk {
     /// Whether a part of the range has old data on the disk, in a block that a change in the
     /// journal has emptied but not freed.
     [[nodiscard]] bool is_zeroed_in_journal(inode_number file, byte_range) const;
-    /// Whether age() would make a change durable.
+    /// Whether age() would change anything.
     [[nodiscard]] bool ages_by(time_point now) const;
-    /// How often age() has done so.
-    [[nodiscard]] std::uint64_t agings() const { return agings_; }
 
     /// Changes must arrive in the order of their numbers.
     void record(content_change);
@@ -100,6 +98,8 @@ class durable_disk {
 
     /// Makes the changes durable that Linux would have written on its own by `now`.
     void age(time_point now);
+    /// From now on, age() makes changes only expected, because Linux may be late by any time.
+    void distrust_timers() { trusts_timers_ = false; }
     /// These cover the changes up to `last`. Inode 0 is a directory without changes.
     void sync(inode_number, bool is_data_only, byte_range, change_number last);
     void sync_all(change_number last);
@@ -206,6 +206,9 @@ class durable_disk {
     void sync_ext4(inode_number file, bool is_data_only, byte_range, change_number last);
     void write_durably(inode_number file, byte_range, change_number last);
     void flush_device(change_number last);
+    /// The latest change of the journal or of a queue that is due, but not expected yet; or 0.
+    [[nodiscard]] change_number last_due_entry(time_point now) const;
+    [[nodiscard]] change_number last_due_write(inode_number file, time_point now) const;
     [[nodiscard]] bool is_commit_due(time_point now) const;
     [[nodiscard]] bool is_flush_due(time_point now) const;
     [[nodiscard]] bool is_writeback_due(time_point now) const;
@@ -245,7 +248,7 @@ class durable_disk {
     /// ext4: the barriers of await_writeback() that no flush of the device has followed.
     std::map<change_number, write_barrier> unflushed_;
     std::map<change_number, begun_flush> flushes_;  // ext4, by the last write that each covers
-    std::uint64_t agings_ = 0;
+    bool trusts_timers_ = true;
     /// POSIX: the journal by directory and name, and its moves of directories to another parent.
     std::set<std::tuple<inode_number, std::string, change_number>> by_entry_;
     change_set moves_;

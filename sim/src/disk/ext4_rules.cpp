@@ -297,8 +297,16 @@ void durable_disk::flush_device(change_number last) {
 // ---- timers ------------------------------------------------------------------------------------
 
 void durable_disk::age(time_point now) {
-    if (ages_by(now)) ++agings_;
     if (rules_ != volume_rules::ext4) return;
+    if (!trusts_timers_) {
+        expect_commit(last_due_entry(now));
+        for (const auto& [oldest, file] : dirty_) {
+            stored_inode& stored = inodes_.at(file);
+            if (now - stored.queue.front().header.made_at < dirty_expiry) break;
+            stored.expected_by = std::max(stored.expected_by, last_due_write(file, now));
+        }
+        return;
+    }
     while (is_commit_due(now)) commit(journal_.begin()->first);
     for (; is_flush_due(now); flushes_.erase(flushes_.begin()))
         write_back(flushes_.begin()->second.file, flushes_.begin()->first);
@@ -310,12 +318,34 @@ void durable_disk::age(time_point now) {
 
 bool durable_disk::ages_by(time_point now) const {
     if (rules_ != volume_rules::ext4) return false;
+    if (!trusts_timers_) {
+        const auto is_due = [&](const auto& it) { return last_due_write(it.second, now) != 0; };
+        return last_due_entry(now) != 0 ||
+               (is_writeback_due(now) && std::ranges::any_of(dirty_, is_due));
+    }
     for (const auto& [last, flush] : flushes_) {
         if (now - flush.time < commit_interval) break;
         const auto file = inodes_.find(flush.file);
         if (file != inodes_.end() && last_write_in(flush.file, whole_file, last) != 0) return true;
     }
     return is_commit_due(now) || is_writeback_due(now);
+}
+
+change_number durable_disk::last_due_entry(time_point now) const {
+    change_number last = 0;
+    for (auto it = journal_.upper_bound(expected_commit_);
+         it != journal_.end() && now - header_of(it->second).made_at >= commit_interval; ++it)
+        last = it->first;
+    return last;
+}
+
+change_number durable_disk::last_due_write(inode_number file, time_point now) const {
+    const stored_inode& stored = inodes_.at(file);
+    for (auto it = stored.queue.rbegin();
+         it != stored.queue.rend() && it->header.number > stored.expected_by; ++it) {
+        if (now - it->header.made_at >= dirty_expiry) return it->header.number;
+    }
+    return 0;
 }
 
 bool durable_disk::is_commit_due(time_point now) const {

@@ -75,6 +75,7 @@ class simulated_volume final : public volume_port,
     /// Null unless it is mounted.
     [[nodiscard]] const clock_port* clock() const { return clock_; }
     [[nodiscard]] const durable_disk& durable() const { return durable_; }
+    void distrust_timers() { durable_.distrust_timers(); }
     /// Relative to the home, if it is below that.
     [[nodiscard]] std::string path_of(inode_number) const;
     [[nodiscard]] inode_number directory_of(inode_number inode) const {

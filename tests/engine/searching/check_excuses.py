@@ -145,9 +145,18 @@ class Adapters(ExcuseCase):
 
 class Processes(ExcuseCase):
     def test_a_process_that_is_left_running_is_named(self):
-        command = "--", "sh", "-c", "sleep 5 &"
-        self.assertIn("ended-children", self.excuses("run", *command))
-        self.text("run", "--set=no-excuse=ended-children", *command, code=4)
+        strict = "run", "--set=no-excuse=ended-children", "--", "sh", "-c"
+        self.text(*strict, "sleep 5 &")
+        for daemon in "sleep infinity &", "while sleep 1; do :; done &":
+            with self.subTest(daemon):
+                self.assertIn("verdict: holds", self.text("run", "--", "sh", "-c", daemon))
+                self.text(*strict, daemon, code=4)
+
+    def test_a_process_that_is_left_running_can_crash(self):
+        write("late.sh", "(sleep 30; sh -c 'kill -SEGV $$') &")
+        self.assertIn("SIGSEGV", self.text("run", "--", "sh", "late.sh", code=1))
+        file = self.cluster("node: sleep infinity", "client: sh late.sh")
+        self.assertIn("SIGSEGV", self.text("run", file, code=1))
 
     def test_the_warning_of_each_start_is_not_the_reason_of_an_exit(self):
         write("db.sh", "echo a save may fail", "seq 3", "mkdir lock 2>&- && exec sleep 1e6",

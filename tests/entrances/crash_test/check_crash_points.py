@@ -51,7 +51,7 @@ class Output(PointCase):
 
     def test_a_command_that_prints_too_often_is_not_claimed_to_be_covered(self) -> None:
         command = python("os.mkdir('b')\nfor it in range(21000): os.write(1, b'x')")
-        report = self.report(command, "true")
+        report = self.report(command, "true", code=4)
         self.assertEqual((report["states"]["complete"], self.lacks(report, "too many")),
                          (False, True))
 

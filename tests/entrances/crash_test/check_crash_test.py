@@ -116,14 +116,18 @@ class Results(CrashCase):
         command = python("file = os.open('a', os.O_WRONLY)\n"
                          "for it in range(6): os.pwrite(file, b'n', it * 512)")
         setup = "head -c 4096 /dev/zero > a"
-        text = self.partita(*self.words(command, "true", "--trials=10", setup=setup))
-        self.assertIn("verdict: holds in 10 of 64 states\n", text)
+        text = self.partita(*self.words(command, "true", "--trials=10", setup=setup), code=4)
+        self.assertIn("10 of 64 states;", text)
         self.assertIn("at most 10 states (--trials)\n", text)
-        report = self.report(command, "true", "--states-per-point=8", setup=setup)
+        report = self.report(command, "true", "--states-per-point=8", setup=setup, code=4)
         counts = report["states"]
         self.assertEqual((counts["complete"], counts["total"], counts["total_max"]),
                          (False, None, 64))
         self.assertEqual([it["option"] for it in report["bounds"]], ["--states-per-point"])
+
+    def test_a_campaign_does_not_hold_with_a_test_that_is_cut(self) -> None:
+        pathlib.Path("a.campaign").write_text("crash-test --trials 1 --check true -- mkdir a b\n")
+        self.assertIn("not all explored", self.partita("campaign", "run", "a.campaign", code=4))
 
     def test_the_number_of_jobs_does_not_change_the_result(self) -> None:
         reports = [self.report("echo new > a; echo 1 > b; echo 2 > c", OLD_OR_NEW, jobs, code=1)
@@ -147,7 +151,7 @@ class Results(CrashCase):
         [failure] = self.report(command, SAVED, code=1)["failures"]
         # A kill between two stores has not been tried.
         self.assertEqual((failure["verdict"], failure["needs_power_loss"]), ("violated", None))
-        report = self.report(command, OLD_OR_NEW, "--states-per-point=4")
+        report = self.report(command, OLD_OR_NEW, "--states-per-point=4", code=4)
         self.assertEqual((report["states"]["complete"], len(report["bounds"])), (False, 1))
 
     def test_the_set_up_can_create_the_command_and_all_get_the_variables(self) -> None:
@@ -162,13 +166,26 @@ class UnorderedStates(CrashCase):
         self.assertEqual(failure["verdict"], "violated")
         return [it for it in self.lines_of(failure) if not it.startswith("crash")]
 
-    def test_a_file_that_replaces_another_can_have_zeros_for_five_seconds(self):
+    def test_a_file_that_replaces_another_can_have_zeros(self):
         replace = "echo new > b; mv b a; sync ."
         self.assertEqual(self.only_failure(replace, OLD_OR_NEW), ["withhold n1 at write b #1"])
         late = "read line || exit 0; grep -qx new a"
-        self.report(replace + "; sleep 6; echo saved", late)
-        allocated = "fallocate -l 4 b; echo new 1<> b; mv b a; sleep 12; echo saved"
-        self.assertEqual(self.only_failure(allocated, late), ["withhold n1 at write b #1"])
+        self.assertEqual(self.only_failure(replace + "; sleep 6; echo saved", late),
+                         ["withhold n1 at write b #1"])
+
+    def test_no_sleep_replaces_a_sync(self):
+        for save, loss in (("echo new > b; sync b; mv b a; sleep 5", "rename b #1"),
+                           ("echo new > b; sync b; mv b a; sleep 300", "rename b #1"),
+                           ("echo new 1<> a; sleep 300", "write a #2")):
+            with self.subTest(save):
+                self.assertEqual(self.only_failure(save + "; echo saved", SAVED),
+                                 [f"withhold n1 at {loss}"])
+
+    def test_an_old_change_survives_unless_a_line_withholds_it(self):
+        command = "echo new 1<> a; sleep 30; touch b; sleep 5; echo saved"
+        check = "grep -qx new a && test -e b"
+        pathlib.Path("a.schedule").write_text(self.partita(*self.words(command, check, "--print")))
+        self.partita("run", "a.schedule", "--with=crash n1 at timer command_ended #1")
 
     def test_a_size_and_its_data_survive_without_each_other(self):
         for disk in "ext4", "posix":
@@ -209,8 +226,8 @@ class UnorderedStates(CrashCase):
 
     def test_the_result_says_all_only_if_nothing_was_left_out(self):
         for command, omission in [
-                ("echo > b; (sleep 1; echo new > a) > /dev/null 2>&1 &", "children"),
-                ("echo > b; sleep 6", "some seconds after its time"),
+                ("echo > b; sleep infinity &", "children"),
+                ("echo > b; while sleep 1; do :; done &", "children"),
                 (python("import mmap\nmmap.mmap(os.open('a', os.O_RDWR), 1)[0] = 111\n"
                         "os.mkdir('d')"), "between the stores")]:
             with self.subTest(command):
@@ -218,6 +235,18 @@ class UnorderedStates(CrashCase):
                 self.assertRegex(text, r"verdict: holds in \d+ states")
                 self.assertNotRegex(text, r"all \d")
                 self.assertIn(omission, text)
+
+
+class Children(CrashCase):
+    def test_a_child_that_outlives_the_command_has_crash_points(self):
+        self.assertIn("holds in all", self.partita(*self.words(f"(sleep 90; {REPLACE}) &", SAVED)))
+        report = self.report("(sleep 90; echo new > a) &", OLD_OR_NEW, code=1)
+        self.assertEqual([it["needs_power_loss"] for it in report["failures"]], [False])
+        self.assertIn("exact", self.partita("replay", report["counterexamples"][0], code=1))
+
+    def test_the_crash_of_such_a_child_counts(self):
+        words = self.words("echo > b; (sleep 1; sh -c 'kill -SEGV $$') &", "true")
+        self.assertIn("child sh was killed by SIGSEGV", self.partita(*words, code=2))
 
 
 class OtherMount(CrashCase):

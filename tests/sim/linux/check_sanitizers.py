@@ -7,15 +7,19 @@ import unittest
 from cluster_case import ClusterCase, write
 
 HEADERS = [f"#include <{it}.h>" for it in ("pthread", "semaphore", "stdlib", "sys/wait", "unistd")]
-# Has a child and a thread, and leaks memory.
-CORRECT = """void* run(void* unused) { return malloc(1); }
+# Has a child, a thread that ends, and one that keeps its memory until the exit.
+CORRECT = """void* run(void* unused) { free(malloc(1)); return NULL; }
+void* stay(void* unused) { void* volatile own = malloc(1); pause(); return own; }
 int main(void) {
     if (fork() == 0) _exit(0);
     wait(NULL);
     pthread_t other;
+    pthread_create(&other, NULL, stay, NULL);
     pthread_create(&other, NULL, run, NULL);
     return pthread_join(other, NULL);
 }"""
+# Only one of its blocks can be left in a register or on the stack.
+LEAK = "int main(void) { for (int it = 0; it < 9; ++it) *(volatile char*)malloc(1) = 0; }"
 # The reader is done long before the memory is freed, unless it stalls.
 LATE_READER = """int* volatile shared;
 int peek(int* value) { return *value; }
@@ -94,12 +98,19 @@ class Findings:
         self.assertIn("ThreadSanitizer: data race in main (a.c:7)", text)
         self.assertIn("ThreadSanitizer: data race in add (a.c:2)", text)
 
-    def test_undefined_behaviour_fails_unless_the_options_allow_it(self):
+    def test_undefined_behaviour_fails_even_if_the_program_continues(self):
         for sanitizers in "undefined", "address,undefined":
             with self.subTest(sanitizers):
                 self.build(sanitizers, OVERFLOW)
                 self.assertIn("signed integer overflow", self.text("run", "--", "./a", code=1))
-                self.partita("run", "--env=UBSAN_OPTIONS=halt_on_error=0", "--", "./a")
+                self.partita("run", "--env=UBSAN_OPTIONS=halt_on_error=0", "--", "./a", code=1)
+
+    def test_a_leak_fails_unless_the_options_allow_it(self):
+        for sanitizer in "leak", "address":
+            with self.subTest(sanitizer):
+                self.build(sanitizer, LEAK)
+                self.assertIn("detected memory leaks", self.text("run", "--", "./a", code=1))
+        self.partita("run", "--env=ASAN_OPTIONS=detect_leaks=0", "--", "./a")
 
     def test_a_finding_in_a_child_violates_the_property_children(self):
         self.build("address", FAILING_CHILD)
@@ -115,12 +126,27 @@ class Findings:
 class Gcc(Findings, SanitizerCase):
     compiler = "gcc"
 
-    def test_a_finding_counts_if_its_report_arrives_late(self):
+    def test_a_finding_counts_if_its_report_is_discarded(self):
         self.build("undefined", OVERFLOW)
-        script = "./a 2>report; cat report"
+        script = "./a 2>/dev/null; true"
         self.assertIn("property: children", self.text("run", "--", "sh", "-c", script, code=1))
         server = self.cluster(f"node: sh -c '{script}; sleep infinity'")
         self.assertIn("property: children", self.text("run", server, "--with=sleep 1", code=1))
+
+    def test_a_finding_of_a_library_counts_in_each_entrance(self):
+        self.build("undefined", "int add(int count) { return count + 0x7fffffff; }", "-shared",
+                   "-fPIC")
+        os.rename("a", "libadd.so")
+        write("main.c", "#include <unistd.h>", "int add(int);",
+              "int main(int count, char** words) { add(1); if (count > 1) pause(); }")
+        subprocess.run(["gcc", "main.c", "./libadd.so", "-o", "a"], check=True)
+        for words in (["run", "--", "./a"],
+                      ["run", self.cluster("node: ./a serve"), "--with=sleep 1"],
+                      ["test", "--once", "--list=echo a", "--run=./{}"],
+                      ["crash-test", "--check=test -e c || ./a", "--", "mkdir", "b", "c"]):
+            with self.subTest(words):
+                self.assertIn("signed integer overflow", self.text(*words, code=1))
+        self.assertIn("report of a sanitizer", self.text("doctor", "--", "./a", code=1))
 
     def test_an_exit_code_or_a_quoted_report_alone_is_no_finding(self):
         self.build("address", "int main(void) { return 1; }")

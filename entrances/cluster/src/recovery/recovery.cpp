@@ -16,6 +16,7 @@
 #include "cluster_control.hpp"
 #include "containers/steady_servers.hpp"
 #include "disk_errors.hpp"
+#include "left_children.hpp"
 #include "noted_failures.hpp"
 #include "operations/operation_steps.hpp"
 #include "program_assertions.hpp"
@@ -167,6 +168,8 @@ class recovery {
         if (workload == nullptr && finals.empty() && !supervisor_.has_impaired() && !needs_steady &&
             !has_tests && !cluster_.operations && std::ranges::none_of(cluster_.hosts, has_probes))
             return;
+        // The final clients see what those do soon. A longer wait could hide a passing failure.
+        (void)await_children(trial_, cluster_, std::chrono::seconds(10));
         control_.allow_deviations(false);
         if (trial_.is_disturbed()) {
             end_faults();

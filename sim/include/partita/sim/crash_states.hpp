@@ -22,6 +22,10 @@ namespace partita {
 class log_cursor;
 struct disk_log;
 
+/// From now on, the timers of ext4 make a change only expected: it survives a power loss unless it
+/// is withheld. Requires: the volume is simulated.
+void distrust_timers(volume_port&);
+
 /// What a machine has done to its disk, and what it has printed, during a part of a trial.
 ///
 /// A *point* is a place in the recording that a schedule can name: before a disk operation, or a
@@ -133,8 +137,6 @@ struct state_listing {
     std::size_t cut_kills = 0;   ///< that need a trial, and are too many
     double unlisted_max = 0;     ///< an upper bound of the states of both; may be infinite
     bool has_stopped = false;    ///< because of must_stop; then `unlisted_max` is no bound
-    /// A change has become durable with time. Linux can be some seconds later than the model.
-    bool relies_on_timers = false;
 };
 
 [[nodiscard]] state_listing list_states(const disk_recording&, const listing_options&);

@@ -170,6 +170,7 @@ void start_job(const protocol::start_job& header, std::string_view words) {
         join_job_as_companion(first, header.joined_job, header.job);
     } else {
         join_job(first, header.job);
+        if (header.keeps_children != 0) keep_children_of_job(header.job);
         mark_job_start(header.job, first.descriptors->find(1)->target->identity);
     }
     thread& main_thread = add_thread(first);

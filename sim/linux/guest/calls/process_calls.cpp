@@ -10,6 +10,7 @@
 #include "../files/event_files.hpp"
 #include "../memory/address_space.hpp"
 #include "../memory/loader.hpp"
+#include "../memory/sanitizers.hpp"
 #include "../sites/go_tests.hpp"
 #include "../sites/visits.hpp"
 #include "../tasks/children.hpp"
@@ -39,7 +40,6 @@ process& copy_process(process& parent, unsigned long flags) {
     // Linux 5.10 accepts a number that is no signal, and then sends nothing.
     child.exit_signal = (flags & CSIGNAL) <= signal_max ? as<int>(flags & CSIGNAL) : 0;
     child.is_dumpable = parent.is_dumpable;
-    child.has_sanitizer = parent.has_sanitizer;
     child.oom_score_adjustment = parent.oom_score_adjustment;
     child.settings = parent.settings;
     child.persona = parent.persona;
@@ -75,7 +75,6 @@ thread& copy_thread(const thread& parent, process& owner) {
     child.affinity = parent.affinity;
     child.mask = parent.mask;
     child.takes_shared_signals = true;
-    number_thread(child);
     return child;
 }
 
@@ -120,6 +119,8 @@ long clone_task(unsigned long flags, long stack, user<int> id_in_parent, user<in
     process& owner = has(flags, CLONE_THREAD) ? *self.owner : copy_process(*self.owner, flags);
     if (&owner != self.owner) note_fork(*self.owner, owner);
     thread& child = copy_thread(self, owner);
+    // This is the leak check of a sanitizer, which a fault must not affect.
+    if (!has(flags, CLONE_UNTRACED)) number_thread(child);
     if (stack != 0) child.registers[processor::stack_register] = stack;
     if (has(flags, CLONE_SETTLS)) child.thread_pointer = thread_pointer;
     if (has(flags, CLONE_CHILD_SETTID)) child.set_at_start = id_in_child.address;
@@ -253,6 +254,11 @@ constexpr int common_wait_options =
 long wait_for_child(int wanted, user<int> status, int options, user<rusage> usage) {
     if (has(options, ~common_wait_options)) return -EINVAL;
     if (wanted == INT_MIN) return -ESRCH;  // it has no negation
+    if (const thread* const traced = wanted > 0 ? find_thread(wanted) : nullptr;
+        traced != nullptr && traced->tracer == this_process().id) {
+        TRY(status.write_if_set(W_STOPCODE(SIGSTOP)));
+        return wanted;
+    }
     const child_change change = TRY(wait_for_change(wanted, options | WEXITED));
     if (change.details.si_pid == 0) return 0;
     TRY(status.write_if_set(change.status));
@@ -358,6 +364,7 @@ void add_process_calls() {
         exit_process(exit_status_of(code));
         return 0;
     });
+    on(SYS_ptrace, trace_for_leak_check);
     on(SYS_wait4, wait_for_child);
     on(SYS_waitid, wait_with_details);
     on(SYS_set_tid_address, [](long address) {

@@ -3,6 +3,7 @@
 #include "../files/descriptor_table.hpp"
 #include "../files/file_tree.hpp"
 #include "../files/pipe.hpp"
+#include "../memory/sanitizers.hpp"
 #include "dispatch.hpp"
 
 namespace partita::guest {
@@ -249,6 +250,7 @@ void add_transfer_calls() {
         return read_into(number, io_buffer::of_user(bytes, count));
     });
     on(SYS_write, [](int number, user<char> bytes, size count) {
+        copy_sanitizer_report(number, bytes, count);
         return write_from(number, io_buffer::of_user(bytes, count));
     });
     on(SYS_readv, [](int number, user<iovec> parts, size count) {

@@ -130,7 +130,7 @@ bool advance(thread& self) {
     end_pause(self);
     if (has(self.pending.set, signal_bit(SIGKILL))) {
         exit_process(SIGKILL);
-    } else if (owner.is_stopped) {
+    } else if (owner.is_stopped || self.tracer != 0) {
         park(self, thread::phase::stopped);
     } else if (run_woken_worker() || begin_dump(self) || wait_if_held(self)) {
         return false;

@@ -107,6 +107,8 @@ class address_space {
     long first_stack_pointer = 0;
 
     bool has_sanitizer_thread = false;  ///< see is_thread_of_sanitizer()
+    /// The instruction and the descriptor with which a sanitizer has begun a report.
+    std::pair<long, int> report_writer{0, -1};
 
    private:
     [[nodiscard]] bool is_free(long address, long bytes) const;

@@ -228,15 +228,14 @@ long build_stack(address_space& memory, const program_image& image) {
 long map_program(thread& self, program_image& image) {
     address_space& memory = *self.owner->memory;
     const real_file& executable = *image.program.content->content;
-    self.owner->has_sanitizer = checks_undefined_behaviour(executable, image.program.segments);
-    if (self.owner->has_sanitizer) halt_at_undefined_behaviour(image.request.environment);
+    if (checks_undefined_behaviour(executable, image.program.segments))
+        halt_at_undefined_behaviour(image.request.environment);
     if (const sanitizer* const runtime =
             find_sanitizer(executable, image.program.segments, image.request.environment)) {
         if (!processor::has_sanitizers)
             reach_limit("unsupported program: " + self.owner->name +
                         " has a sanitizer, which Partita cannot run on " +
                         std::string(processor::name));
-        self.owner->has_sanitizer = true;
         memory.set_layout(sanitizer_layout);
         memory.has_sanitizer_thread = runtime->has_own_thread;
         add_sanitizer_options(*runtime, image.request.environment);

@@ -1,10 +1,15 @@
 #include "sanitizers.hpp"
 
+#include <sys/ptrace.h>
+
 #include <algorithm>
 
 #include "../base/abi.hpp"
+#include "../host/link.hpp"
 #include "../host/machine.hpp"
 #include "../tasks/gaps.hpp"
+#include "../tasks/lifecycle.hpp"
+#include "../tasks/scheduler.hpp"
 #include "../tasks/signals.hpp"
 #include "address_space.hpp"
 
@@ -14,14 +19,14 @@ namespace {
 using segment_list = std::span<const Elf64_Phdr>;
 
 constexpr sanitizer known_sanitizers[] = {
-    {{"libasan.so", "libclang_rt.asan"}, "ASAN_OPTIONS", true},
+    {{"libasan.so", "libclang_rt.asan"}, "ASAN_OPTIONS"},
     // It would report a race only in the exit code, and a server does not exit.
     {.names = {"libtsan.so", "libclang_rt.tsan"},
      .variable = "TSAN_OPTIONS",
      .default_option = "halt_on_error=1",
      .has_own_thread = true},
-    {{"libclang_rt.msan", "__msan_init"}, "MSAN_OPTIONS", false},
-    {{"liblsan.so", "libclang_rt.lsan"}, "LSAN_OPTIONS", true}};
+    {{"libclang_rt.msan", "__msan_init"}, "MSAN_OPTIONS"},
+    {{"liblsan.so", "libclang_rt.lsan"}, "LSAN_OPTIONS"}};
 
 // By default it prints a finding and lets the program exit with 0.
 constexpr sanitizer undefined_sanitizer{.names = {"libubsan.so", "__ubsan_handle_"},
@@ -58,17 +63,17 @@ std::string read_real(const real_file& file, std::size_t offset, std::size_t siz
 }
 
 /// Applies `recognize` to overlapping pieces of this part of the file, until it has a result.
-const sanitizer* search_file(const real_file& file, std::size_t offset, std::size_t size,
-                             const sanitizer* (*recognize)(std::string_view)) {
+auto search_file(const real_file& file, std::size_t offset, std::size_t size, const auto& recognize)
+    -> decltype(recognize("")) {
     constexpr std::size_t piece_bytes = 60 << 10;
     constexpr std::size_t overlap_bytes = 32;  // more than any name
     for (std::size_t done = 0; done < size; done += piece_bytes) {
         const std::string piece =
             read_real(file, offset + done, std::min(piece_bytes + overlap_bytes, size - done));
         if (piece.empty()) break;
-        if (const sanitizer* const match = recognize(piece)) return match;
+        if (const auto match = recognize(piece)) return match;
     }
-    return nullptr;
+    return {};
 }
 
 /// What an executable tells the dynamic loader.
@@ -104,6 +109,42 @@ std::string& variable_entry(std::vector<std::string>& environment, std::string_v
     const auto entry = std::ranges::find_if(
         environment, [&](const std::string& it) { return it.starts_with(prefix); });
     return entry != environment.end() ? *entry : environment.emplace_back(prefix);
+}
+
+/// A runtime makes its system calls itself, and other programs may only quote a report. So the text
+/// counts if the file of the calling instruction has that runtime, even as a library.
+bool begins_report(std::string_view text, const address_space& memory, long instruction) {
+    struct report_mark {
+        std::string_view in_report;
+        std::string_view in_runtime;
+    };
+    constexpr report_mark marks[] = {{": runtime error: ", "ubsan_"},
+                                     {"Sanitizer: ", "sanitizer_common"},
+                                     {"WARNING: DATA RACE", "sanitizer_common"}};
+    return std::ranges::any_of(marks, [&](const report_mark& mark) {
+        if (text.find(mark.in_report) == text.npos) return false;
+        const auto code = memory.find(instruction);
+        if (code == memory.ranges().end() || !code->second.source || !code->second.source->content)
+            return false;
+        return search_file(*code->second.source->content, 0, SIZE_MAX, [&](std::string_view it) {
+            return it.find(mark.in_runtime) != it.npos;
+        });
+    });
+}
+
+/// For PTRACE_GETREGSET. Empty if there is no such set.
+std::string registers_of(const thread& target, long set) {
+    constexpr std::size_t basic_vector_bytes = 512;
+    if (set == NT_FPREGSET) {
+        const std::span<char> bytes = target.vector_registers.bytes();
+        return {bytes.data(), std::min(bytes.size(), basic_vector_bytes)};
+    }
+    if (set != NT_PRSTATUS) return {};
+    std::string bytes;
+    for (const std::size_t each : processor::traced_registers)
+        bytes.append(as<const char*>(&target.registers[each]), sizeof(processor::register_word));
+    bytes.resize(processor::traced_register_bytes);
+    return bytes;
 }
 
 }  // namespace
@@ -142,13 +183,6 @@ void add_sanitizer_options(const sanitizer& runtime, std::vector<std::string>& e
         std::string& entry = variable_entry(environment, runtime.variable);
         if (entry.find(without_symbols) == entry.npos) entry += without_symbols;
     }
-    if (!runtime.checks_leaks) return;
-    // The check stops all threads with ptrace, and fails the program if that is refused.
-    // AddressSanitizer reads this variable after its own.
-    constexpr std::string_view without_leaks = ":detect_leaks=0";
-    std::string& entry = variable_entry(environment, "LSAN_OPTIONS");
-    if (!entry.ends_with(without_leaks)) entry += without_leaks;
-    report_harmless("leak check", "runs without the leak check of its sanitizer");
 }
 
 bool checks_undefined_behaviour(const real_file& executable, std::span<const Elf64_Phdr> segments) {
@@ -161,6 +195,56 @@ bool checks_undefined_behaviour(const real_file& executable, std::span<const Elf
 
 void halt_at_undefined_behaviour(std::vector<std::string>& environment) {
     add_sanitizer_options(undefined_sanitizer, environment);
+}
+
+void copy_sanitizer_report(int descriptor, user<char> bytes, std::size_t count) {
+    // A report begins with a short line, or with the path of a source file.
+    constexpr std::size_t searched_bytes_max = 512;
+    constexpr std::size_t copied_bytes_max = 64 << 10;
+    const thread& self = this_thread();
+    if (self.call.is_retry || self.work != nullptr) return;
+    const process& owner = *self.owner;
+    const std::pair<long, int> writer(self.registers[processor::instruction_register], descriptor);
+    if (writer != owner.memory->report_writer) {
+        std::array<char, searched_bytes_max> start;
+        const std::size_t size = std::min(count, start.size());
+        if (copy_from_user(start.data(), bytes.address, size) != 0 ||
+            !begins_report({start.data(), size}, *owner.memory, writer.first))
+            return;
+        owner.memory->report_writer = writer;
+    }
+    if (auto text = read_bytes(bytes, std::min(count, copied_bytes_max)); text.ok())
+        send(protocol::sanitizer_output{owner.job, owner.id, !is_main_of_job(owner)},
+             owner.name + '\0' + *text);
+}
+
+long trace_for_leak_check(long request, int thread_id, long address, long data) {
+    const process& self = this_process();
+    thread* const target = find_thread(thread_id);
+    if (target == nullptr && request == PTRACE_ATTACH) return -ESRCH;
+    const bool is_own =
+        target != nullptr && target->owner != &self && target->owner->memory == self.memory;
+    if (is_own && request == PTRACE_ATTACH) {
+        target->tracer = self.id;
+        return 0;
+    }
+    const bool is_attached = is_own && target->tracer == self.id;
+    if (is_attached && request == PTRACE_DETACH) {
+        target->tracer = 0;
+        unpark(*target);
+        return 0;
+    }
+    if (!is_attached ||
+        (request != PTRACE_GETREGSET && request != processor::trace_registers_request))
+        return missing("debugging another process", -EPERM);
+    const std::string bytes =
+        registers_of(*target, request == PTRACE_GETREGSET ? address : NT_PRSTATUS);
+    if (bytes.empty()) return -EINVAL;
+    if (request != PTRACE_GETREGSET) return copy_to_user(data, bytes.data(), bytes.size());
+    iovec buffer = TRY(user<iovec>{data}.read());
+    buffer.iov_len = std::min(buffer.iov_len, bytes.size());
+    TRY(copy_to_user(as<long>(buffer.iov_base), bytes.data(), buffer.iov_len));
+    return user<iovec>{data}.write(buffer);
 }
 
 /// It sleeps in a loop with all signals blocked, by a call that the C library no longer uses.

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "../base/real_file.hpp"
+#include "../base/user_memory.hpp"
 #include "../tasks/process.hpp"
 
 // Programs with the runtime of a sanitizer.
@@ -18,7 +19,6 @@ struct sanitizer {
     /// For the dynamic loader: its shared runtimes, or a symbol that only its runtime has.
     std::array<std::string_view, 2> names;
     std::string_view variable;  ///< from which it reads its options
-    bool checks_leaks = false;
     std::string_view default_option{};
     bool has_own_thread = false;
 };
@@ -36,6 +36,13 @@ bool checks_undefined_behaviour(const real_file& executable, std::span<const Elf
 
 /// Makes that sanitizer end the program at a finding, unless the variables have another choice.
 void halt_at_undefined_behaviour(std::vector<std::string>& environment);
+
+/// Call at each `write`. Sends the bytes as protocol::sanitizer_output if they belong to a report.
+void copy_sanitizer_report(int descriptor, user<char> bytes, std::size_t count);
+
+/// `ptrace`, as far as a leak check needs it: a process that shares the program's memory stops its
+/// threads, reads their registers and lets them continue.
+long trace_for_leak_check(long request, int thread_id, long address, long data);
 
 /// Whether it is the thread that ThreadSanitizer adds, which ends no wait of the program.
 bool is_thread_of_sanitizer(const thread&);

@@ -114,6 +114,10 @@ void number_thread(thread& added, bool begins_program) {
     if (begins_program) {
         settings.job = added.owner->job;
         settings.last_thread = 0;
+        // The children of an earlier run have no sites, because this one takes their numbers.
+        for (const auto& [id, owner] : all_processes()) {
+            for (thread* const each : owner.threads) each->number = 0;
+        }
     }
     if (added.owner->job != settings.job) return;
     added.number = ++settings.last_thread;

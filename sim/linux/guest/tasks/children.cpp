@@ -21,7 +21,8 @@ bool is_shell(std::string_view executable) {
 }
 
 bool is_child(const process& member) {
-    return !member.status && !member.threads.empty() && !is_first_of_job(member);
+    return !member.status && !member.threads.empty() && member.threads.front()->number != 0 &&
+           !is_first_of_job(member);
 }
 
 bool awaits_work(const thread* waiter) {
@@ -63,7 +64,7 @@ void note_wait(const thread& waiter) {
 
 void describe_children(protocol::idle& state) {
     for (const auto& [id, each] : all_processes()) {
-        if (!is_child(each) || each.threads.front()->number == 0) continue;
+        if (!is_child(each)) continue;
         state.has_children = 1;
         if (!is_worker(each)) continue;
         state.has_workers = 1;

@@ -17,6 +17,7 @@ struct job_state {
     int first = 0;
     unsigned processes = 0;  ///< that have not exited
     bool has_read_input = false;
+    bool keeps_children = false;
     protocol::job_ended end;
     std::map<int, unsigned> companions;  ///< their own numbers, by process
 };
@@ -106,7 +107,10 @@ void leave_job(const process& member, int handled_fault) {
         job.end = {.job = member.job,
                    .status = status,
                    .left_children = job.processes,
-                   .handled_fault = handled_fault};
+                   .handled_fault = handled_fault,
+                   .has_read_input = job.has_read_input,
+                   .children_run_on = job.keeps_children && job.processes != 0};
+        if (job.end.children_run_on != 0) return send(job.end);
         signal_job(member.job, SIGKILL, true);
     } else if (const auto companion = job.companions.extract(member.id)) {
         send(protocol::job_ended{.job = companion.mapped(),
@@ -115,12 +119,14 @@ void leave_job(const process& member, int handled_fault) {
                                  .follows_job = job.end.job != 0});
     } else if (is_crash(status)) {
         send(protocol::process_crashed{member.id, WTERMSIG(status), handled_fault}, member.name);
-    } else if (member.has_sanitizer && WIFEXITED(status) && status != 0) {
-        send(protocol::sanitized_exit{member.job, member.id}, member.name);
     }
     if (job.processes != 0) return;
     job.end.has_read_input = job.has_read_input ? 1 : 0;
-    send(job.end);
+    if (job.end.children_run_on != 0) {
+        send(protocol::job_emptied{member.job});
+    } else {
+        send(job.end);
+    }
     jobs->erase(member.job);
 }
 
@@ -142,12 +148,18 @@ void join_job_as_companion(process& member, unsigned job, unsigned own_number) {
     (*jobs)[job].companions.emplace(member.id, own_number);
 }
 
+void keep_children_of_job(unsigned number) { (*jobs)[number].keeps_children = true; }
+
 bool is_job_running(unsigned number) {
     const auto job = jobs->find(number);
     return job != jobs->end() && job->second.end.job == 0;
 }
 
 bool is_first_of_job(const process& member) { return (*jobs)[member.job].first == member.id; }
+
+bool is_main_of_job(const process& member) {
+    return is_first_of_job(member) || (*jobs)[member.job].companions.contains(member.id);
+}
 
 void note_input_read(unsigned number) {
     if (const auto job = jobs->find(number); job != jobs->end()) job->second.has_read_input = true;
@@ -156,12 +168,12 @@ void note_input_read(unsigned number) {
 void signal_job(unsigned number, int signal, bool to_all) {
     const auto job = jobs->find(number);
     if (job == jobs->end()) return;
+    if (signal != SIGSTOP && signal != SIGCONT) job->second.keeps_children = false;
     siginfo_t details = signal_from_kernel(signal);
     details.si_code = SI_USER;
     details.si_pid = outside_id();
     for (auto& [id, each] : all_processes()) {
-        const bool is_main = id == job->second.first || job->second.companions.contains(id);
-        if (each.job == number && (to_all || is_main)) send_signal(each, details);
+        if (each.job == number && (to_all || is_main_of_job(each))) send_signal(each, details);
     }
 }
 

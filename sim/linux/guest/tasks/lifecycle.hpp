@@ -25,10 +25,14 @@ void join_job(process&, unsigned job);
 /// The process gets all signals that the first one of the job gets. Its end is reported as that of
 /// the job `own_number`. Requires: is_job_running().
 void join_job_as_companion(process&, unsigned job, unsigned own_number);
+/// See protocol::start_job::keeps_children. Requires: is_job_running().
+void keep_children_of_job(unsigned job);
 /// Whether the first process of the job has not exited.
 bool is_job_running(unsigned job);
 /// Requires: it has not exited.
 bool is_first_of_job(const process&);
+/// Whether it is the first or a companion. Requires: its job has a process that has not exited.
+bool is_main_of_job(const process&);
 /// Records for protocol::job_ended that a process reads the job's standard input.
 void note_input_read(unsigned job);
 /// Sends a signal to the first process of the job, or to all of its processes.

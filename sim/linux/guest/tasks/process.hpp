@@ -204,6 +204,7 @@ struct thread {
     /// It does nothing before this time, because of a stall or the disk. Only SIGKILL ends that.
     long held_until = 0;
     bool has_started = false;  ///< it has passed the site of its start
+    int tracer = 0;            ///< the process that has stopped it with ptrace
     breakpoint_stop stop;
     spin_state spin;
     contention_state contention;
@@ -256,10 +257,9 @@ struct process {
     bool is_dumpable = true;
     bool has_no_new_privileges = false;
     int oom_score_adjustment = 0;
-    unsigned persona = 0;          ///< of personality()
-    std::map<int, long> settings;  ///< by option of prctl: values that are only read back
-    bool has_executed = false;     ///< has called execve since its fork
-    bool has_sanitizer = false;
+    unsigned persona = 0;             ///< of personality()
+    std::map<int, long> settings;     ///< by option of prctl: values that are only read back
+    bool has_executed = false;        ///< has called execve since its fork
     unsigned refused_ring_flags = 0;  ///< unless it has set up a ring of io_uring since
     bool has_ignored_abort = false;   ///< only process 1 can
 

@@ -39,6 +39,11 @@ inline constexpr std::size_t frame_register = 29;
 inline constexpr std::optional<std::size_t> link_register = 30;
 inline constexpr long red_zone_bytes = 0;
 
+/// Only the leak check of a sanitizer would need these.
+inline constexpr std::array<std::size_t, 0> traced_registers{};
+inline constexpr std::size_t traced_register_bytes = 0;
+inline constexpr long trace_registers_request = -1;
+
 inline constexpr unsigned dwarf_frame_register = 29;
 inline constexpr unsigned dwarf_stack_register = 31;
 inline constexpr unsigned dwarf_return_register = 30;

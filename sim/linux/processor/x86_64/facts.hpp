@@ -39,6 +39,13 @@ inline constexpr std::optional<std::size_t> link_register;
 /// That a function may use below the stack pointer.
 inline constexpr long red_zone_bytes = 128;
 
+/// How `user_regs_struct` begins, its size, and PTRACE_GETREGS, which older sanitizers use.
+inline constexpr std::array<std::size_t, 20> traced_registers{
+    REG_R15, REG_R14, REG_R13, REG_R12, REG_RBP, REG_RBX, REG_R11, REG_R10,    REG_R9,  REG_R8,
+    REG_RAX, REG_RCX, REG_RDX, REG_RSI, REG_RDI, REG_RAX, REG_RIP, REG_CSGSFS, REG_EFL, REG_RSP};
+inline constexpr std::size_t traced_register_bytes = 27 * sizeof(register_word);
+inline constexpr long trace_registers_request = 12;
+
 inline constexpr unsigned dwarf_frame_register = 6;
 inline constexpr unsigned dwarf_stack_register = 7;
 inline constexpr unsigned dwarf_return_register = 16;

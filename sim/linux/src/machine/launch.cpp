@@ -297,7 +297,8 @@ std::string job_record(const program& target, const machine_files& files,
                             .is_program = request.is_program,
                             .user = owner->user,
                             .group = owner->group,
-                            .joined_job = request.joined_job},
+                            .joined_job = request.joined_job,
+                            .keeps_children = request.keeps_children},
         words);
     return record;
 }

@@ -44,6 +44,7 @@ struct job_request {
     bool is_program = false;
     std::string user{};     ///< see job_options
     job_id joined_job = 0;  ///< see protocol::start_job
+    bool keeps_children = false;
 };
 
 /// Returns the `start_job` record for a command of the program's node.

@@ -134,15 +134,19 @@ class process_actor::session final : public machine_port,
 
     void start_program(context& self) {
         start_program(self, program_.command,
-                      program_.has_input ? std::nullopt : std::optional<std::string>(""));
+                      {.input = program_.has_input ? std::nullopt : std::optional<std::string>(""),
+                       .keeps_children = program_.keeps_children && !program_.container});
     }
 
     void start_program(context& self, const std::vector<std::string>& command,
-                       std::optional<std::string> input) {
+                       const job_options& options) {
         if (program_job_ != 0) return;
         ending_ = ending::none;
         program_job_ = last_job_ + 1;
-        start_job(self, command, {.is_workload = true, .input = std::move(input)});
+        start_job(self, command,
+                  {.is_workload = true,
+                   .input = options.input,
+                   .keeps_children = options.keeps_children});
     }
 
     job_id start_job(context& self, const std::vector<std::string>& command,
@@ -159,6 +163,11 @@ class process_actor::session final : public machine_port,
 
     void kill_job(context& self, job_id job) {
         request_signal(job, SIGKILL);
+        run(self);
+    }
+
+    void kill_children(context& self) {
+        for (const auto& [job, is_program] : left_jobs_) request_signal(job, SIGKILL);
         run(self);
     }
 
@@ -327,7 +336,8 @@ class process_actor::session final : public machine_port,
                                          .job = job,
                                          .is_program = is_program || options.has_loop_sites,
                                          .user = options.user,
-                                         .joined_job = options.is_companion ? program_job_ : 0});
+                                         .joined_job = options.is_companion ? program_job_ : 0,
+                                         .keeps_children = options.keeps_children});
         if (!options.input) return;
         request_input(job, *options.input);
         protocol::append_record(requests_, protocol::job_input{job});
@@ -503,7 +513,6 @@ class process_actor::session final : public machine_port,
         for (;;) {
             const protocol::record next = receive_record();
             if (next.is<protocol::idle>()) {
-                for (auto& [job, output] : jobs_) detail::note_child_finding(self, output, files_);
                 return timers_.set_deadline(self, next.as<protocol::idle>().deadline,
                                             clock_->read());
             }
@@ -520,6 +529,8 @@ class process_actor::session final : public machine_port,
     void apply_to_machine(context&, const protocol::record&);
     detail::job_output::line_sink line_sink_of(context&, job_id);
     void finish_job(context&, const protocol::job_ended&);
+    void finish_children(context&, job_id);
+    void forget_job(context&, job_id);
 
     process_actor& owner_;
     program program_;
@@ -543,10 +554,13 @@ class process_actor::session final : public machine_port,
     bool is_in_run_ = false;
     detail::kernel_timers timers_;
 
-    std::map<job_id, detail::job_output> jobs_;  // that have not ended
+    std::map<job_id, detail::job_output> jobs_;  // that have processes
     detail::job_output* printing_ = nullptr;     // the last one that has printed; may be null
     std::set<job_id> workload_jobs_;
     std::set<job_id> companions_;  // see job_options
+    /// Those that have only children, and whether each was the program.
+    std::map<job_id, bool> left_jobs_;
+    detail::finding_reader findings_;
     detail::program_reports reports_;
     job_id last_job_ = 0;
     job_id program_job_ = 0;  // 0 unless the program has processes

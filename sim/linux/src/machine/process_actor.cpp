@@ -23,8 +23,8 @@ handling process_actor::on_envelope(context& self, const envelope& message) {
 void process_actor::boot(context& self) { session_->boot(self); }
 void process_actor::start_program(context& self) { session_->start_program(self); }
 void process_actor::start_program(context& self, const std::vector<std::string>& command,
-                                  std::string input) {
-    session_->start_program(self, command, std::move(input));
+                                  const job_options& options) {
+    session_->start_program(self, command, options);
 }
 
 void process_actor::set_command(std::vector<std::string> command) {
@@ -61,6 +61,7 @@ job_id process_actor::start_job(context& self, const std::vector<std::string>& c
 
 job_id process_actor::next_job() const { return session_->next_job(); }
 void process_actor::kill_job(context& self, job_id job) { session_->kill_job(self, job); }
+void process_actor::kill_children(context& self) { session_->kill_children(self); }
 void process_actor::reseed(std::uint64_t seed) { session_->reseed(seed); }
 
 bool process_actor::sync_disk(context&) { return session_->sync_disk(); }

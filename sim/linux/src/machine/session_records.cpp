@@ -89,6 +89,8 @@ void process_actor::session::apply_to_machine(context& self, const protocol::rec
         process_->send_encoded(records);
     } else if (next.is<protocol::job_ended>()) {
         finish_job(self, next.as<protocol::job_ended>());
+    } else if (next.is<protocol::job_emptied>()) {
+        finish_children(self, next.as<protocol::job_emptied>().job);
     } else if (detail::kernel_timers::accepts(next)) {
         if (const auto change = timers_.apply(self, next)) owner_.on_siteless_change(*change);
     } else if (next.is<protocol::program_message>()) {
@@ -108,11 +110,9 @@ void process_actor::session::apply_to_machine(context& self, const protocol::rec
         const auto [id, signal] = next.as<protocol::child_signalled>();
         self.note(child_fault{std::string(next.data), id, signal == SIGKILL});
         if (signal == SIGKILL) owner_.on_child_killed(self);
-    } else if (next.is<protocol::sanitized_exit>()) {
-        const auto [job, id] = next.as<protocol::sanitized_exit>();
-        if (is_killed(job)) return;
-        jobs_.at(job).add_sanitized_exit({std::string(next.data), id});
-        detail::note_child_finding(self, jobs_.at(job), files_);
+    } else if (next.is<protocol::sanitizer_output>()) {
+        if (!is_killed(next.as<protocol::sanitizer_output>().job))
+            findings_.add(self, next, files_);
     } else {
         detail::note_machine_record(self, next, program_, *warnings_);
     }
@@ -123,36 +123,60 @@ detail::job_output::line_sink process_actor::session::line_sink_of(context& self
         if (job == inspecting_job) return command_.on_line(stream, line);
         if (trial_resources* const resources = node_->resources())
             detail::record_line(*resources, self.node(), line, workload_jobs_.contains(job));
-        if (job != program_job_) return owner_.on_job_line(self, job, stream, line);
+        const bool is_program =
+            job == program_job_ || (left_jobs_.contains(job) && left_jobs_.at(job));
+        if (!is_program) return owner_.on_job_line(self, job, stream, line);
         owner_.on_line(self, stream, line);
     };
 }
 
 void process_actor::session::finish_job(context& self, const protocol::job_ended& record) {
-    auto job = jobs_.extract(record.job);
+    detail::job_output& output = jobs_.at(record.job);
     // Half a line of a client's history would be bad input.
     if (record.job == program_job_ && ending_ != ending::none && !program_.restarts)
-        job.mapped().drop_incomplete_output();
-    printing_ = &job.mapped();
+        output.drop_incomplete_output();
+    printing_ = &output;
     program_end end = printing_->finish(record, threads_->last_crash(), node_->real_clock().now(),
                                         line_sink_of(self, record.job));
     printing_ = nullptr;
     end.follows_program = record.follows_job != 0;
-    // Otherwise the end has the finding, which may be that of the first process.
-    if (end.status == 0) detail::note_child_finding(self, job.mapped(), files_);
+    end.children_run_on = record.children_run_on != 0;
     detail::add_statements(end.failure, files_);
-    workload_jobs_.erase(record.job);
-    companions_.erase(record.job);
+    if (end.children_run_on) {
+        left_jobs_.emplace(record.job, record.job == program_job_);
+        self.note(jobs_with_children{static_cast<std::uint32_t>(left_jobs_.size())});
+    } else {
+        forget_job(self, record.job);
+    }
     if (log_)
         log_->end_job(record.job, end.status,
                       record.job == program_job_ && ending_ != ending::none);
     if (record.job == inspecting_job) return command_.on_end(end);
     if (record.job != program_job_) return owner_.on_job_exit(self, record.job, end);
-    program_job_ = 0;
-    if (ending_ != ending::none) return owner_.on_killed(self, end);
+    // A crash test kills the children too.
+    if (!end.children_run_on || !program_.has_crash_points) program_job_ = 0;
+    if (ending_ != ending::none && program_job_ == 0) return owner_.on_killed(self, end);
     if (end.status == 0 && record.left_children != 0)
         self.note(program_orphans{record.left_children});
     owner_.on_end(self, end);
+}
+
+void process_actor::session::finish_children(context& self, job_id job) {
+    forget_job(self, job);
+    left_jobs_.erase(job);
+    self.note(jobs_with_children{static_cast<std::uint32_t>(left_jobs_.size())});
+    if (job != program_job_) return;
+    program_job_ = 0;
+    if (ending_ == ending::none) return owner_.on_children_end(self);
+    owner_.on_killed(self, {.description = "has its remaining processes killed"});
+}
+
+void process_actor::session::forget_job(context& self, job_id job) {
+    findings_.end_job(self, job, files_);
+    if (printing_ == &jobs_.at(job)) printing_ = nullptr;
+    jobs_.erase(job);
+    workload_jobs_.erase(job);
+    companions_.erase(job);
 }
 
 }  // namespace partita

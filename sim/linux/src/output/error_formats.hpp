@@ -42,7 +42,6 @@ struct error_format {
     line_role (*continues)(std::string_view line, report_lines report);
     /// The report may be cut short, and a long one lacks lines in its middle. It is never empty.
     error_list (*read)(report_lines report);
-    bool is_of_sanitizer = false;
 };
 
 // The rows, by language. Each file lists its test runners first.

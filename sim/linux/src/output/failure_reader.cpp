@@ -117,7 +117,8 @@ report_splitter::report_sink failure_reader::sink_of(std::size_t stream) {
             report.last == state.splitter.line_count() ? state.last : state.previous;
         update_watch(stream, report);
         error_list errors = report.errors();
-        if (report.format->is_of_sanitizer) finding_ = errors;
+        if (!errors.empty() && defect_in(errors.front()) == program_defect::sanitizer)
+            finding_ = errors;
         if (report.format->weight != report_weight::logged) {
             for (reported_error& each : errors) keep(std::move(each), report.format->weight, end);
         } else if (!errors.empty() && end.number > logged_end_.number) {
@@ -184,11 +185,15 @@ std::vector<std::string> failure_reader::last_words(std::uint64_t after_number) 
     return texts;
 }
 
+void failure_reader::close_reports() {
+    for (std::size_t stream = 0; stream < streams_.size(); ++stream)
+        streams_.at(stream).splitter.close(sink_of(stream));
+}
+
 program_failure failure_reader::blame(time_point now, const crash_backtrace* crash) const {
     // The job may continue, so its open reports stay open.
     failure_reader closed = *this;
-    for (std::size_t stream = 0; stream < streams_.size(); ++stream)
-        closed.streams_.at(stream).splitter.close(closed.sink_of(stream));
+    closed.close_reports();
     program_failure failure = closed.blame_closed(now, crash);
     failure.defect = defect_of(failure, now, crash);
     return failure;

@@ -28,6 +28,9 @@ class failure_reader {
     /// follows the line, until the next call.
     [[nodiscard]] std::shared_ptr<const program_failure> watch_last_line();
 
+    /// Completes the reports whose end has not been printed.
+    void close_reports();
+
     /// The errors of the last complete report of a sanitizer, once. Empty if there is none.
     [[nodiscard]] error_list take_finding() { return std::exchange(finding_, {}); }
 

@@ -110,7 +110,7 @@ program_end job_output::finish(const protocol::job_ended& ending, const crash_ba
     if (signal == 0) end.failure.exit_code = end.status;
     if (signal != 0) end.failure.signal = signal_name(signal);
     if (ending.handled_fault != 0) end.failure.child_signals = {signal_name(ending.handled_fault)};
-    if (end.status == 0 && ending.left_children != 0)
+    if (end.status == 0 && ending.left_children != 0 && ending.children_run_on == 0)
         end.description += " and left other processes behind; a server must stay in the foreground";
     const std::string headline = end.description;
     if (end.status != 0 && !crash_message_.empty() &&
@@ -139,16 +139,12 @@ program_failure job_output::failure_of_child(const child_crash& child, const cra
     return failure;
 }
 
-std::optional<std::pair<child_finding, program_failure>> job_output::take_child_finding() {
-    if (!failed_child_) return std::nullopt;
-    program_failure failure{.program = failed_child_->program,
-                            .errors = failures_.take_finding(),
+std::optional<program_failure> job_output::take_finding() {
+    program_failure failure{.errors = failures_.take_finding(),
                             .defect = program_defect::sanitizer};
     if (failure.errors.empty()) return std::nullopt;
     failure.description = reasons_text(failure);
-    std::pair finding{std::move(*failed_child_), std::move(failure)};
-    failed_child_.reset();
-    return finding;
+    return failure;
 }
 
 std::string job_output::last_errors() const {

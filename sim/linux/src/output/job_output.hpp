@@ -38,11 +38,9 @@ class job_output {
     /// continues a sentence about the signal.
     [[nodiscard]] program_failure failure_of_child(const child_crash&, const crash_backtrace*,
                                                    time_point now) const;
-    /// A child with a sanitizer has exited with a code other than 0.
-    void add_sanitized_exit(child_finding child) { failed_child_ = std::move(child); }
-    /// The last such child and its failure, once, if the job has printed a finding. The exit code
-    /// alone proves nothing, and the report may pass through a pipe and arrive after the exit.
-    [[nodiscard]] std::optional<std::pair<child_finding, program_failure>> take_child_finding();
+    /// The last complete report of a sanitizer, once. Its description continues a sentence.
+    [[nodiscard]] std::optional<program_failure> take_finding();
+    void close_reports() { failures_.close_reports(); }
     /// See process_actor::failure_of_line.
     [[nodiscard]] std::shared_ptr<const program_failure> watch_last_line() {
         return failures_.watch_last_line();
@@ -52,7 +50,6 @@ class job_output {
 
    private:
     failure_reader failures_;
-    std::optional<child_finding> failed_child_;
     std::array<std::string, 2> incomplete_;  // by output_stream
     // These make program_end::description, which is hashed and must therefore stay as it is.
     std::array<std::deque<std::string>, 2> last_lines_;

@@ -441,14 +441,12 @@ constexpr std::array native_rows{
                  .weight = report_weight::lasting,
                  .begins = begins_sanitizer,
                  .continues = continues_sanitizer,
-                 .read = read_sanitizer,
-                 .is_of_sanitizer = true},
+                 .read = read_sanitizer},
     error_format{.name = "undefined behaviour",
                  .weight = report_weight::fatal,
                  .begins = begins_undefined,
                  .continues = nullptr,
-                 .read = read_undefined,
-                 .is_of_sanitizer = true},
+                 .read = read_undefined},
 };
 
 }  // namespace

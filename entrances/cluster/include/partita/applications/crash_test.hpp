@@ -37,8 +37,7 @@ struct unlisted_states {
     bool lost_attributes = false;  ///< a power loss undoes their change; only under POSIX
     bool cut_in_memory = false;    ///< a kill ends a write to a file that has no disk
     bool late_points = false;      ///< the program has had more crash points than their limit
-    bool late_children = false;    ///< a process outlives the command, and is ended with it
-    bool late_timers = false;      ///< see state_listing::relies_on_timers
+    bool late_children = false;    ///< a child of the command has outlasted the wait for it
     bool other_mount = false;      ///< on this computer, a rename or a link would fail with EXDEV
     bool other_order = false;      ///< of the completions of asynchronous operations
     bool other_errors = false;     ///< disk errors are tried, but only some kinds and one at a time

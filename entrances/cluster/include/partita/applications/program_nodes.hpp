@@ -44,6 +44,10 @@ void apply_settings(const settings&, program&);
 [[nodiscard]] std::optional<std::string> first_gap(const name_map& hosts, const trace&,
                                                    std::uint64_t before_event = UINT64_MAX);
 
+/// The violation for a program_finding or a child_finding; nothing for another event.
+[[nodiscard]] std::optional<finding> sanitizer_finding(const name_map& hosts, const trace&,
+                                                       const traced_event&);
+
 /// Returns the reason of an inconclusive trial that had this failure after this gap.
 [[nodiscard]] std::optional<violation> after_gap(const violation& failure,
                                                  const std::optional<std::string>& gap);

@@ -105,6 +105,8 @@ struct program {
     bool is_unconfined = false;  ///< io_uring works despite has_docker_rules
     /// Whether a loop that may be finite is reported only once it has outlasted the watchdog.
     bool is_patient = false;
+    /// Whether its other processes run on when the first one exits. In a container they never do.
+    bool keeps_children = false;
 };
 
 /// The real file or directory that a path of the program's machine shows at first. It need not
@@ -144,12 +146,18 @@ struct child_crash {
 };
 PARTITA_MESSAGE(child_crash, program, process, signal)
 
-/// A note: a sanitizer has reported a finding, and a child process with a sanitizer has failed.
+/// A note: a sanitizer has reported a finding in a child process. Only its first one is noted.
 struct child_finding {
     std::string program;
     std::int32_t process = 0;
 };
 PARTITA_MESSAGE(child_finding, program, process)
+
+/// A note: the same in the first process of the program or of a job.
+struct program_finding {
+    std::string program;
+};
+PARTITA_MESSAGE(program_finding, program)
 
 /// A note: a fault has killed or frozen one process of the program.
 struct child_fault {
@@ -159,12 +167,17 @@ struct child_fault {
 };
 PARTITA_MESSAGE(child_fault, program, process, is_kill)
 
-/// A note: the first process of the program exited with 0 and left children, as a daemon does. They
-/// have been killed.
+/// A note: the first process of the program exited with 0 and left children, as a daemon does.
 struct program_orphans {
     std::uint32_t count = 0;
 };
 PARTITA_MESSAGE(program_orphans, count)
+
+/// A note: how many jobs of the machine now have only children; see program::keeps_children.
+struct jobs_with_children {
+    std::uint32_t count = 0;
+};
+PARTITA_MESSAGE(jobs_with_children, count)
 
 /// A note: the processes of the program have touched more memory than program::memory_bytes_max.
 struct memory_excess {
@@ -204,6 +217,7 @@ struct job_options {
     std::string user{};  ///< in place of program::user
     /// It is one more process of the program, and has its faults. Requires: the program is running.
     bool is_companion = false;
+    bool keeps_children = false;  ///< see program::keeps_children
 };
 
 /// A change that is no operation of the disk; see program::has_crash_points.
@@ -226,6 +240,7 @@ struct program_end {
     bool quotes_output = false;    ///< `description` has lines of standard output
     bool has_read_input = false;   ///< or has tried to
     bool follows_program = false;  ///< it is a companion, which the end of the program has killed
+    bool children_run_on = false;  ///< see program::keeps_children
 };
 
 /// A program that has not ended.
@@ -264,8 +279,8 @@ class process_actor : public behaviour {
     void boot(context&);
     /// Starts the program, unless it is running. Requires: boot().
     void start_program(context&);
-    /// The same with another command, and with all of its standard input.
-    void start_program(context&, const std::vector<std::string>& command, std::string input);
+    /// The same with another command. Of the options, it takes `input` and `keeps_children`.
+    void start_program(context&, const std::vector<std::string>& command, const job_options&);
     /// Replaces program::command for the later starts.
     void set_command(std::vector<std::string>);
     /// Requires: the list is program::hosts after calls of move_host() for other nodes.
@@ -284,6 +299,8 @@ class process_actor : public behaviour {
     [[nodiscard]] job_id next_job() const;
     /// Kills all processes of a job. on_job_exit() follows, unless the job has ended already.
     void kill_job(context&, job_id);
+    /// Kills the processes that have outlived the first one of their job.
+    void kill_children(context&);
     /// Makes all changes to files durable. This is not a site.
     /// Returns whether any of them was not durable yet.
     bool sync_disk(context&);
@@ -320,6 +337,9 @@ class process_actor : public behaviour {
         on_exit(self, end.status, end.description);
     }
     virtual void on_exit(context&, int /*status*/, const std::string& /*description*/) {}
+    /// With program::has_crash_points, the program counts as running until its last process has
+    /// ended. After an end with `children_run_on`, this or on_killed() follows then.
+    virtual void on_children_end(context&) {}
     /// The program has ended after the fault `kill` or `stop`.
     virtual void on_killed(context&, const program_end&) {}
     /// A fault has killed another process of the program than its first.
