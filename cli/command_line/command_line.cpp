@@ -232,6 +232,19 @@ int run_words(session invocation, std::vector<std::string> words, const optional
     return code;
 }
 
+namespace {
+
+/// Returns false if the computer has not ended the command.
+bool report_obstacle(const std::string& program) {
+    const auto& [cause, trial] = engine::interruptions::first_obstacle();
+    if (cause.empty()) return false;
+    complain(program + ": stopped early: " + one_line(cause));
+    if (!trial.empty()) complain("this trial could not run:\n" + trial.substr(0, trial.size() - 1));
+    return true;
+}
+
+}  // namespace
+
 int run_command_line(int argc, char** argv, std::vector<application> applications,
                      const optional_parts& parts) {
     if (serve_as_twin(argc, argv, applications)) return exit_code::holds;
@@ -239,12 +252,17 @@ int run_command_line(int argc, char** argv, std::vector<application> application
     warning_listener = complain;
     try {
         const warm_scope shared_machines;
-        return run_words(
+        const int code = run_words(
             {{std::move(applications)}, command_of(argc, argv), {}, nullptr, parts.discovery},
             {argv + std::min(argc, 1), argv + argc}, parts);
+        report_obstacle(program);
+        return code;
     } catch (const interrupted&) {
-        complain("interrupted");
+        if (!report_obstacle(program)) complain("interrupted");
         return engine::interruptions::exit_code();
+    } catch (const std::bad_alloc&) {
+        complain(program + ": this system refuses more memory");
+        return exit_code::bad_input;
     } catch (const std::exception& error) {
         // Bad input or a lack of system resources. Results printed so far remain valid.
         complain(program + ": " + one_line(error.what()));

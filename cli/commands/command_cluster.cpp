@@ -194,7 +194,7 @@ void add_cluster(declaration& parser, session& invocation) {
     command.words({"PARAM", "", "Parameters of the application, NAME=VALUE"}, args.parameters);
     command.output({"--record", "FILE", "Record the trial for replay in simulation"}, args.record);
     command.duration(
-        {"--watchdog", "DURATION", "Real time that a node may take to answer (default: 10s)"},
+        {"--watchdog", "DURATION", "Processor time after which a node hangs (default: 10s)"},
         {1ms, 24h}, args.watchdog);
     command.toggle("--trace", "Print the trace as a table with one column per node", args.trace);
     command.toggle("--json", "Print JSON", args.json);

@@ -308,10 +308,10 @@ int exhaust(const session& invocation, exhaust_arguments args) {
                     {},
                     screen_of(invocation.extension),
                     {.property = target.property}});
+    const interruptions signal_guard;
     const auto setup = invocation.extension != nullptr
                            ? invocation.extension->prepare(target, isolation_of(args.workers))
                            : search_extension::preparation{};
-    const interruptions signal_guard;
     std::optional<known_bugs> skipped = skipped_bugs(invocation, target, args);
     exhaustion result =
         exhaust_with(args, target, plan, expects_faults, store, skipped ? &*skipped : nullptr);

@@ -181,11 +181,11 @@ int explore_with(const session& invocation, explore_arguments args) {
                     screen_of(extension), origin_of(target, plan)});
     std::optional<search_file> continued;
     if (args.continued_file) continued.emplace(*args.continued_file, target, plan);
+    const interruptions signal_guard;
     const auto setup = extension != nullptr ? extension->prepare(target, isolation)
                                             : search_extension::preparation{};
     if (!args.json) print(target.note + "seed: " + std::to_string(*args.seed) + "\n");
     if (!args.json && continued) print(continued->start_in_words());
-    const interruptions signal_guard;
     std::timespec start{};
     (void)std::timespec_get(&start, TIME_UTC);
     const exploration result = search(invocation, target, plan, args, setup, continued, store);

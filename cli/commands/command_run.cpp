@@ -70,7 +70,7 @@ class refusal_detector final : public observer {
 /// if the trace turns out to be needed.
 std::optional<outcome> run_without_trace(const subject& target,
                                          const isolation_options& isolation) {
-    const auto done = call_in_worker<untraced_outcome>(
+    const auto done = try_in_worker<untraced_outcome>(
         [&] {
             refusal_detector refusals;
             // Sites are needed to explain unmet deviations.

@@ -63,7 +63,7 @@ std::string format_delay(const reduced_failure& failure) {
 /// The commands, faults and notes of the trial, if they fit on the screen below `result`. `why` is
 /// the place for a longer account.
 std::string format_account(const explore_report& report, const schedule& failing,
-                           const std::string& result) {
+                           const std::string& result) try {
     // Of 24 lines, the seed, the summary and the next commands take seven.
     constexpr std::ptrdiff_t lines_max = 17;
     const application& app = report.target.app;
@@ -73,6 +73,8 @@ std::string format_account(const explore_report& report, const schedule& failing
     const bool fits =
         std::ranges::count(result + text + report.common.excuses_text(), '\n') <= lines_max;
     return report.args.is_verbose || fits ? text : "";
+} catch (const interrupted&) {
+    return "";  // the result must be printed without it
 }
 
 /// Without a fault, such a command of an operator is what a failure needs.

@@ -14,7 +14,7 @@
 namespace partita::cli {
 
 std::string format_model_need(const application& app, const schedule& input,
-                              const trial_report& report, const isolation_options& isolation) {
+                              const trial_report& report, const isolation_options& isolation) try {
     if (report.verdict != verdict::violated || !report.violation) return "";
     const auto need = default_need(
         app, input, report, [&](const schedule& it) { return run_warm(app, it, isolation); });
@@ -33,6 +33,8 @@ std::string format_model_need(const application& app, const schedule& input,
         }
     }
     return text;
+} catch (const interrupted&) {
+    return "";  // the result must be printed without it
 }
 
 std::string replay_line(const session& invocation, const std::string& id_or_file,

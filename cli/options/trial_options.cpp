@@ -281,7 +281,7 @@ void declare(declaration& parser, worker_options& options, bool with_jobs) {
             {1, jobs_limit}, options.jobs);
     }
     parser.duration(
-        {"--watchdog", "DURATION", "Report a hang if a handler runs longer (default: 10s)"},
+        {"--watchdog", "DURATION", "Processor time after which a handler hangs (default: 10s)"},
         {1ms, 24h}, options.watchdog);
 }
 

@@ -55,7 +55,7 @@ void cluster_member::set_paused(bool paused) {
 
 void cluster_member::kill() {
     if (!process_) return;
-    (void)process_->kill_for("crash");
+    (void)process_->kill_for({"crash"});
     while (process_->pipe().read_some(frames_.incoming()) == pipe_end::passage::some) {
     }
     forget_process();
@@ -73,6 +73,7 @@ std::optional<worker_end> cluster_member::read() {
 
 void cluster_member::forget_process() {
     process_.reset();
+    is_asked = false;
     paused_ = false;
     started = false;
     peers.clear();

@@ -38,6 +38,14 @@ class cluster_member {
     void set_paused(bool);
     /// Kills the process. Frames it already sent remain available from next_frame().
     void kill();
+    /// Restarts the timer of overdue().
+    void expect() {
+        if (process_) process_->expect();
+    }
+    /// See worker::overdue(). Requires: is_up().
+    [[nodiscard]] std::optional<worker_end> overdue(duration watchdog) {
+        return process_->overdue(std::chrono::ceil<std::chrono::milliseconds>(watchdog));
+    }
     /// Reads available input. If the process has ended, returns how.
     [[nodiscard]] std::optional<worker_end> read();
     /// Returns the next buffered frame, valid until read().
@@ -52,6 +60,7 @@ class cluster_member {
     std::string address;                  ///< empty until it listens
     bool started = false;                 ///< its actors run
     std::set<node_id> peers;              ///< connected peers
+    bool is_asked = false;                ///< this incarnation owes the reply to an `ask`
     std::optional<node_pending> pending;  ///< the reply to the last `ask`
     std::size_t open_orders = 0;
     std::optional<time_point> stopped;  ///< when the latest incarnation stopped

@@ -116,15 +116,15 @@ std::vector<node_pending> cluster_venue::poll_nodes() {
     if (std::ranges::any_of(members_, &cluster_member::is_paused)) return {};
     for (cluster_member& each : members_) {
         each.pending.reset();
+        each.is_asked = each.is_up();
         each.send(frame_of(node_order::ask));
     }
-    const auto is_silent = [](const cluster_member& it) { return it.is_up() && !it.pending; };
-    if (!run_until(timeout_, [&] { return std::ranges::none_of(members_, is_silent); })) {
-        if (!end_) report_hang(*std::ranges::find_if(members_, is_silent));
+    // A site can pause or restart a node before it answers.
+    if (!await_answers([](const cluster_member& it) { return it.is_asked && it.is_running(); }))
         return {};
-    }
     std::vector<node_pending> all;
     for (const cluster_member& each : members_) {
+        if (each.is_up() && !each.pending) return {};
         if (each.is_up()) all.push_back(*each.pending);
     }
     return all;

@@ -260,6 +260,7 @@ void cluster_venue::handle_report(cluster_member& sender, frame_reader reader) {
         case node_report::met:
             return on_site(sender, reader.take<std::uint32_t>());
         case node_report::pending:
+            sender.is_asked = false;
             sender.pending = reader.take<node_pending>();
             return;
         case node_report::stopped:
@@ -280,6 +281,7 @@ void cluster_venue::on_event(cluster_member& sender, frame_reader& reader) {
 
 void cluster_venue::on_exit(cluster_member& target, const worker_end& status) {
     if (stopped_) return;
+    if (status.is_hindered()) return end_without_verdict(target.id(), status);
     std::string message = "its process ended with " + status.kind;
     const std::string printed = target.last_printed();
     if (!printed.empty()) message += "; it printed last: " + printed;
@@ -341,13 +343,31 @@ bool cluster_venue::all_connected() const {
     });
 }
 
-void cluster_venue::await_done() {
-    if (run_until(timeout_, [this] { return all_done(); }) || end_) return;
-    report_hang(*std::ranges::find_if(members_, &cluster_member::is_busy));
+void cluster_venue::await_done() { await_answers(&cluster_member::is_busy); }
+
+bool cluster_venue::await_answers(const std::function<bool(const cluster_member&)>& owes_answer) {
+    for (cluster_member& each : members_) each.expect();
+    const auto have_answered = [&] { return std::ranges::none_of(members_, owes_answer); };
+    while (!run_until(std::chrono::milliseconds(poll_ms), have_answered)) {
+        for (cluster_member& each : members_) {
+            if (end_) return false;
+            const auto reason = owes_answer(each) ? each.overdue(timeout_) : std::nullopt;
+            if (reason && reason->is_hindered()) {
+                end_without_verdict(each.id(), *reason);
+            } else if (reason) {
+                fail(each.id(), reason->kind,
+                     "it did not answer within " + to_text(timeout_) + " of processor time");
+            }
+        }
+    }
+    return true;
 }
 
-void cluster_venue::report_hang(const cluster_member& target) {
-    fail(target.id(), "hang", "it did not answer within " + to_text(timeout_));
+/// A run on real nodes cannot be repeated.
+void cluster_venue::end_without_verdict(node_id id, const worker_end& status) {
+    if (end_) return;
+    end_ = trial_end{verdict::inconclusive,
+                     {"bounds", "real computer", id.name() + ": " + status.cause}};
 }
 
 void cluster_venue::await_connected() {

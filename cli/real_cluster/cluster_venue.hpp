@@ -19,7 +19,7 @@ namespace partita::cli {
 /// bounded. The destructor ends all processes.
 class cluster_venue final : public venue, private node_control_port, private observer {
    public:
-    /// `timeout` is the time a process may take to start, answer or complete an order. Requires:
+    /// `timeout` is the watchdog of a process that must answer or complete an order. Requires:
     /// check_schedule passed. The application and the schedule must outlive this object.
     cluster_venue(const application&, const schedule&, duration timeout);
     ~cluster_venue() override;
@@ -90,7 +90,9 @@ class cluster_venue final : public venue, private node_control_port, private obs
     [[nodiscard]] bool all_connected() const;
     void await_done();
     void await_connected();
-    void report_hang(const cluster_member&);
+    /// Waits until no node owes an answer. Returns false if the trial has ended instead.
+    bool await_answers(const std::function<bool(const cluster_member&)>& owes_answer);
+    void end_without_verdict(node_id, const worker_end&);
     void broadcast(const fault_step&);
     result<void> inject_custom(const read_fault&);
 

@@ -104,7 +104,7 @@ void excuse_real_time(const application& app, const schedule& input, trial_repor
         return;
     report.verdict = verdict::inconclusive;
     report.violation = bound_violation(
-        "limit of real time",
+        "limit of processor time",
         report.violation.value().explanation + "; if it only computes for long, raise --watchdog");
     report.excuses.push_back({excuse::real_time});
 }

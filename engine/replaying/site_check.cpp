@@ -198,7 +198,7 @@ result<void> check_input(const application& application, const schedule& input) 
         step_indices.push_back(index);
     }
     if (commands.steps.empty()) return {};
-    const auto reply = call_in_worker<std::optional<argument_error>>(
+    const auto reply = try_in_worker<std::optional<argument_error>>(
         [&] { return first_bad_argument(application, commands); }, std::chrono::seconds(2));
     if (!reply || !*reply) return {};
     const auto& [message, word, index] = **reply;

@@ -5,6 +5,8 @@
 #include <cstring>
 #include <new>
 
+#include <partita/text/shortage.hpp>
+
 #if __has_include(<valgrind/memcheck.h>)
 #include <valgrind/memcheck.h>
 #else
@@ -30,7 +32,7 @@ void* foreign_actor::resize(void* old, std::size_t size) {
     block header{&current_->blocks_, current_->blocks_.previous};
     if (original != nullptr) header = *original;
     auto* const result = static_cast<block*>(std::realloc(original, sizeof(block) + size));
-    if (result == nullptr) throw std::bad_alloc();
+    if (result == nullptr) partita::detail::fail_allocation();
     if (size > header.size) {
         std::byte* const fresh = reinterpret_cast<std::byte*>(result + 1) + header.size;
         std::memset(fresh, 0, size - header.size);

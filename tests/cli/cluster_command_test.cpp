@@ -177,7 +177,7 @@ TEST(cluster_command, a_paused_node_resumes_with_its_state) {
     EXPECT_EQ(notes_in(real.json()), notes_in(simulated.json()));
 }
 
-TEST(cluster_command, a_node_that_is_killed_from_outside_is_a_finding) {
+TEST(cluster_command, a_node_that_is_killed_from_outside_leaves_no_verdict) {
     const test_directory here;
     here.write("long.schedule", "app lampson-2pc nodes=3\nwait 60s\nn1 broadcast 42\n");
     background_program cluster(here, "cluster", words("cluster long.schedule"));
@@ -188,9 +188,8 @@ TEST(cluster_command, a_node_that_is_killed_from_outside_is_a_finding) {
     }
     ::kill(nodes[1], SIGKILL);
     const auto run = cluster.end();
-    EXPECT_EQ(run.code, 1) << run;
-    EXPECT_TRUE(contains(run.out, "property: no failures\nkind: signal SIGKILL\n")) << run;
-    EXPECT_TRUE(contains(run.out, "n2: its process ended with signal SIGKILL")) << run;
+    EXPECT_EQ(run.code, 4) << run;
+    EXPECT_TRUE(contains(unwrapped(run.out), "n2: this system has ended the process")) << run;
     expect_all_exited(nodes);
 }
 

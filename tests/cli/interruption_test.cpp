@@ -82,7 +82,8 @@ TEST(interruption, a_program_that_has_no_time_for_its_report_still_fails) {
         const cli::interruptions handlers;
         engine::interruptions::note_failure(true);
         ::raise(SIGTERM);
-        while (true) ::pause();
+        ::raise(SIGALRM);  // its time is over
+        return 0;
     };
     EXPECT_EQ(here.call_function(main, {"program"}).code, 1);
 }

@@ -7,6 +7,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <signal.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -422,12 +423,41 @@ TEST(isolation, blames_no_trial_for_a_worker_killed_from_outside) {
     EXPECT_GE(killed, 5u);
 }
 
-TEST(isolation, blames_a_trial_that_has_its_worker_killed_each_time) {
-    const application broken = planted([](context&, const ping&) { raise(SIGKILL); });
-    EXPECT_EQ(kind_of(run_once(broken, undisturbed(broken))), "signal SIGKILL");
-    EXPECT_EQ(cli::run_isolated(broken, undisturbed(broken), quick()).violation.value().kind,
-              "signal SIGKILL");
+/// A single trial and one of a batch must both end without a report, and name the cause.
+void expect_no_result(const application& app, const std::string& cause) {
+    const auto names_cause = testing::ThrowsMessage<std::runtime_error>(testing::HasSubstr(cause));
+    EXPECT_THAT([&] { (void)run_once(app, undisturbed(app)); }, names_cause);
+    EXPECT_THAT([&] { (void)cli::run_isolated(app, undisturbed(app), quick()); }, names_cause);
 }
+
+TEST(isolation, has_no_result_for_a_trial_whose_worker_is_killed_each_time) {
+    expect_no_result(planted([](context&, const ping&) { raise(SIGKILL); }), "signal SIGKILL");
+}
+
+TEST(isolation, has_no_result_for_a_trial_that_is_blocked_on_the_real_computer) {
+    expect_no_result(planted([](context&, const ping&) { ::pause(); }), "blocked on the real");
+}
+
+// The allocator of a sanitizer aborts instead.
+#if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__) && !defined(__clang__)
+void* volatile allocation = nullptr;
+
+TEST(isolation, has_no_result_for_a_trial_beyond_a_limit_of_memory) {
+    const application app = planted([](context&, const ping&) {
+        constexpr rlim_t bytes_max = rlim_t{1} << 30;
+        const rlimit limit{bytes_max, bytes_max};
+        setrlimit(RLIMIT_DATA, &limit);
+        allocation = ::operator new(bytes_max);
+    });
+    expect_no_result(app, "refuses more memory");
+}
+
+TEST(isolation, blames_a_trial_that_asks_for_more_memory_than_any_computer_has) {
+    const application app =
+        planted([](context&, const ping&) { allocation = ::operator new (std::size_t{1} << 60); });
+    EXPECT_EQ(kind_of(run_once(app, undisturbed(app))), "exception");
+}
+#endif
 
 std::size_t open_descriptors() {
     const std::filesystem::directory_iterator all("/proc/self/fd");

@@ -15,6 +15,7 @@
 #include <partita/text/number.hpp>
 #include <partita/text/own_program.hpp>
 #include <partita/text/quote.hpp>
+#include <partita/workers/worker.hpp>
 
 namespace partita::engine {
 namespace {
@@ -29,6 +30,7 @@ volatile sig_atomic_t first_signal = 0;
 void record_backtrace(int number) {
     // An unreadable stack re-enters this handler. Exit with the first signal.
     if (first_signal == 0) {
+        end_if_short_of_memory();
         first_signal = number;
         recorded_place->count = ::backtrace(recorded_place->frames, crash_place::frames_max);
     }

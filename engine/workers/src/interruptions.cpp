@@ -3,12 +3,16 @@
 #include <atomic>
 #include <chrono>
 #include <ctime>
+#include <stdexcept>
 #include <string_view>
 
 #include <sys/mman.h>
+#include <sys/time.h>
 #include <unistd.h>
 
 #include <partita/runtime/worker_process.hpp>
+#include <partita/schedules/runner.hpp>
+#include <partita/text/shortage.hpp>
 
 namespace partita::engine {
 namespace {
@@ -21,10 +25,14 @@ volatile sig_atomic_t* shared_signal = nullptr;
 volatile pid_t signal_owner = 0;
 constexpr int handled_signals[2] = {SIGINT, SIGTERM};
 
-// The limits of CI systems allow a few seconds after SIGTERM. Trials get the first part of them,
-// and the report the second.
+bool has_handlers = false;
+interruptions::obstacle recorded_obstacle;
+
+// The limits of CI systems allow a few seconds after SIGTERM. Trials get the first of them. The
+// report gets its processor time however busy the computer is, unless it is blocked.
 constexpr std::chrono::seconds work_time_max(2);
-constexpr unsigned end_seconds_max = 4;
+constexpr itimerval end_processor_time_max{.it_interval = {}, .it_value = {5, 0}};
+constexpr unsigned end_seconds_max = 60;
 
 std::atomic<std::chrono::steady_clock::time_point> first_signal_time;
 
@@ -41,12 +49,16 @@ void begin_to_end() {
     if (signal_owner != ::getpid()) return;
     ::signal(SIGALRM, &end_at_once);
     ::alarm(end_seconds_max);
+    ::signal(SIGPROF, &end_at_once);
+    ::setitimer(ITIMER_PROF, &end_processor_time_max, nullptr);
 }
 
-/// timeout(1) and similar tools signal the process and then its group. Count that once.
+/// timeout(1) and similar tools signal the process and then its group. Count that once. A task
+/// also gets the signal from its parent, which can take any time.
 void record_signal(int number) {
     const std::time_t now = ::time(nullptr);
-    if (last_signal != 0 && (number != last_signal || now > last_time + 1)) {
+    const bool is_second = last_signal != 0 && (number != last_signal || now > last_time + 1);
+    if (is_second && signal_owner == ::getpid()) {
         ::signal(number, SIG_DFL);
         ::raise(number);
     }
@@ -79,7 +91,22 @@ int interruptions::exit_code() {
     return has_failure != 0 ? violated : inconclusive;
 }
 
+void interruptions::stop_for(const std::string& cause, const std::string& trial) {
+    if (!has_handlers || last_signal == 0) {
+        if (!has_handlers || signal_owner != ::getpid()) throw std::runtime_error(cause);
+        recorded_obstacle = {cause, trial};
+        record_signal(SIGTERM);
+    }
+    throw interrupted();
+}
+
+const interruptions::obstacle& interruptions::first_obstacle() { return recorded_obstacle; }
+
 interruptions::interruptions() {
+    has_handlers = true;
+    recorded_obstacle = {};
+    partita::detail::abandonment_check = &is_overdue;
+    partita::detail::work_stopper = [](const std::string& cause) { stop_for(cause, ""); };
     last_signal = 0;
     has_failure = 0;
     share_signal_with_workers();
@@ -91,7 +118,14 @@ interruptions::interruptions() {
 }
 
 interruptions::~interruptions() {
-    if (last_signal != 0) ::alarm(0);
+    has_handlers = false;
+    partita::detail::abandonment_check = nullptr;
+    partita::detail::work_stopper = nullptr;
+    if (last_signal != 0) {
+        constexpr itimerval never{};
+        ::alarm(0);
+        ::setitimer(ITIMER_PROF, &never, nullptr);
+    }
     for (int index = 0; index < 2; ++index)
         sigaction(handled_signals[index], &before_[index], nullptr);
 }

@@ -18,7 +18,7 @@ namespace {
 
 warm_scope* innermost_scope = nullptr;
 
-/// Returns how the worker ended if the trial did not complete.
+/// Returns how the worker ended if the computer has hindered the trial. `result` is then useless.
 std::optional<worker_end> try_once(const application& application, const schedule& schedule,
                                    const isolation_options& options, outcome& result) {
     shared_log log;
@@ -39,10 +39,13 @@ std::optional<worker_end> try_once(const application& application, const schedul
         end = talk.end();
         take_unsent(log, schedule, result);
     } catch (const garbled_frame& garbled) {
-        end = worker_end{garbled.what(), false};
+        end = worker_end{garbled.what()};
     }
+    if (end.hindrance == hindrance::blocked)
+        end.cause += "," + handled_last(result.trace, application.host_names);
+    if (end.is_hindered()) return end;
     judge_lost_trial(application, schedule, options, end, source_line(log.crash()), result);
-    return end;
+    return std::nullopt;
 }
 
 /// Records a backtrace at one event of a trial.
@@ -74,13 +77,12 @@ std::shared_ptr<void> warm_scope::include(const application& application, std::s
 
 outcome run_isolated(const application& application, const schedule& schedule,
                      const isolation_options& options) {
-    outcome result;
-    const auto end = try_once(application, schedule, options, result);
-    if (!end || !end->from_outside) return result;
-    // The worker was killed externally, so retry once.
-    outcome retry;
-    (void)try_once(application, schedule, options, retry);
-    return retry;
+    for (unsigned attempts = 0;;) {
+        outcome result;
+        const auto end = try_once(application, schedule, options, result);
+        if (!end) return result;
+        prepare_repetition(*end, attempts, nullptr, &schedule);
+    }
 }
 
 outcome run_warm(const application& application, const schedule& schedule,
@@ -132,7 +134,8 @@ std::optional<divergence> isolated_determinism(const application& application,
     detailed.application.parameters[application.detail_parameter] = "on";
     const outcome first = run_isolated(application, detailed, options);
     const outcome second = run_isolated(application, detailed, options);
-    if (first.trace_hash == second.trace_hash) return plain();
+    if (first.trace_hash == second.trace_hash || first.is_timed_out || second.is_timed_out)
+        return plain();
     return first_divergence(first.trace, second.trace);
 }
 

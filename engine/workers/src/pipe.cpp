@@ -79,7 +79,7 @@ pipe_pair make_pipe() {
     int ends[2] = {-1, -1};
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {
         throw std::system_error(errno, std::generic_category(),
-                                "cannot create a connection to a worker process");
+                                "this system refuses a pair of sockets; raise `ulimit -n`");
     }
     pipe_pair pair{pipe_end(ends[0]), pipe_end(ends[1])};
     ends_of_parent().insert(ends[0]);

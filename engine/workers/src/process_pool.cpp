@@ -43,7 +43,7 @@ std::optional<worker_end> process_pool::member::read() {
         take_frames();
     } catch (const garbled_frame& garbled) {
         incoming_.clear();
-        return process_.kill_for(garbled.what());
+        return process_.kill_for({garbled.what()});
     }
     return std::nullopt;
 }
@@ -79,8 +79,10 @@ void process_pool::wait_for(int milliseconds) {
         std::optional<worker_end> end;
         if ((descriptors[index].revents & POLLOUT) != 0) each.flush();
         if ((descriptors[index].revents & (POLLIN | POLLHUP | POLLERR)) != 0) end = each.read();
-        if (!end && watchdog_ && each.is_awaited_ && each.process_.overdue(*watchdog_))
-            end = each.process_.kill_for("hang");
+        if (!end && watchdog_ && each.is_awaited_) {
+            if (auto reason = each.process_.overdue(*watchdog_))
+                end = each.process_.kill_for(std::move(*reason));
+        }
         if (end) finish(awaited[index], *end);
     }
 }

@@ -3,7 +3,6 @@
 #include <bit>
 #include <deque>
 #include <map>
-#include <set>
 #include <stdexcept>
 #include <system_error>
 #include <utility>
@@ -77,7 +76,7 @@ struct process_runner::pool {
             while (delivered_ < requests_.size()) {
                 throw_if_stopped(oldest_running());
                 dispatch();
-                if (!any_outstanding()) break;  // dispatch has stopped at a leak
+                if (!any_outstanding() && !has_work()) break;  // it has stopped at a leak
                 workers_.wait();
             }
         } catch (...) {
@@ -230,14 +229,14 @@ struct process_runner::pool {
 
     void dispatch() {
         for (std::size_t depth = 0; depth < chunks_max; ++depth) {
-            for (worker_slot& each : slots_) {
+            for (worker_slot& each : std::span(slots_).first(jobs_max_)) {
                 if (!has_work()) return;
                 if (each.outstanding.size() == depth && start(each)) assign(each);
             }
         }
     }
 
-    /// Returns false if no worker can be started but others are running.
+    /// Returns false if the worker cannot be started now.
     [[nodiscard]] bool start(worker_slot& slot) {
         if (slot.process != nullptr) return true;
         try {
@@ -251,9 +250,12 @@ struct process_runner::pool {
                  .on_end = [this, &slot](
                                const worker_end& end,
                                const heartbeat& pulse) { handle_end(slot, end, pulse); }});
+            failed_starts_ = 0;
             return true;
-        } catch (const std::system_error&) {
-            if (!any_outstanding()) throw;
+        } catch (const std::system_error& error) {
+            const auto has_worker = [](const worker_slot& it) { return it.process != nullptr; };
+            if (std::ranges::none_of(std::span(slots_).first(jobs_max_), has_worker))
+                prepare_repetition(shortage_end(error.what()), failed_starts_);
             return false;
         }
     }
@@ -388,10 +390,9 @@ struct process_runner::pool {
     void handle_end(worker_slot& slot, const worker_end& end, const heartbeat& pulse) {
         const std::uint64_t trial = pulse.trial.load();
         const std::uint64_t trace_hash = pulse.trace_hash.load();
-        const bool busy = pulse.busy.load();
         std::vector<range> unreported(slot.outstanding.begin(), slot.outstanding.end());
         slot = {};
-        if (is_to_blame(end, trial, busy, unreported)) {
+        if (is_to_blame(end, trial, unreported)) {
             blame(trial - 1 - first_number_, end, trace_hash, unreported);
         }
         returned_.insert(returned_.end(), unreported.begin(), unreported.end());
@@ -399,7 +400,7 @@ struct process_runner::pool {
     }
 
     /// Whether the worker's last trial, counted from 1, caused its death.
-    [[nodiscard]] bool is_to_blame(const worker_end& end, std::uint64_t trial, bool busy,
+    [[nodiscard]] bool is_to_blame(const worker_end& end, std::uint64_t trial,
                                    const std::vector<range>& unreported) {
         const bool open =
             trial > first_number_ && std::ranges::any_of(unreported, [&](const range& each) {
@@ -407,12 +408,13 @@ struct process_runner::pool {
             });
         if (!open) {
             if (++idle_deaths_ < idle_deaths_max || unreported.empty()) return false;
+            if (end.is_hindered()) interruptions::stop_for(end.cause, "");
             throw std::runtime_error("worker processes exited before running a trial: " + end.kind);
         }
-        // An external signal or a hang between trials (a stopped process) is probably not the
-        // trial's fault, so retry it once.
-        const bool may_be_unrelated = end.from_outside || (!busy && end.kind == "hang");
-        return !may_be_unrelated || !retried_.insert(trial).second;
+        if (!end.is_hindered()) return true;
+        const schedule hindered = local_.describe(requests_[trial - 1 - first_number_]);
+        prepare_repetition(end, attempts_[trial], &jobs_max_, &hindered);
+        return false;
     }
 
     void blame(std::size_t index, const worker_end& end, std::uint64_t trace_hash,
@@ -482,10 +484,12 @@ struct process_runner::pool {
     std::uint64_t leak_at_ = no_trial;
     unsigned idle_deaths_ = 0;  ///< consecutive workers that died before starting a trial
     // State kept across batches.
-    ordered_trial order_;              ///< reused buffer
-    trial_report report_;              ///< reused buffer
-    double trial_ns_ = 0;              ///< estimate; 0 if unknown
-    std::set<std::uint64_t> retried_;  ///< trials that lost a worker to a signal from outside
+    ordered_trial order_;                         ///< reused buffer
+    trial_report report_;                         ///< reused buffer
+    double trial_ns_ = 0;                         ///< estimate; 0 if unknown
+    std::map<std::uint64_t, unsigned> attempts_;  ///< at trials that the computer has hindered
+    std::size_t jobs_max_ = options_.jobs;        ///< lower after shortages
+    unsigned failed_starts_ = 0;                  ///< in a row, of the only worker
 };
 
 // ---- the runner --------------------------------------------------------------------------------

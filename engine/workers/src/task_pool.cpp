@@ -65,8 +65,9 @@ void task_pool::start(const task& work) {
                                                         const heartbeat&) {
         task_end end = std::move(own->end);
         end.time = clock::now() - own->start;
-        if (!end.is_complete && end.error.empty() && !own->stop_time && interruptions::came() == 0)
-            end.error = "its process ended with " + ending.kind;
+        if (!end.is_complete && end.error.empty() && !own->is_stopped && interruptions::came() == 0)
+            end.error =
+                ending.is_hindered() ? ending.cause : "its process ended with " + ending.kind;
         running_.erase(own);
         is_first_alone_ = false;
         done(end);
@@ -78,17 +79,18 @@ void task_pool::start(const task& work) {
 }
 
 void task_pool::stop_if_due(running_task& each) {
-    // A late task may still store what it has found.
-    constexpr std::chrono::seconds stop_time_max(20);
+    // A task may still store what it has found. Its waits for a processor do not use up this time.
+    constexpr std::chrono::seconds late_time_max(20);
+    constexpr std::chrono::seconds interrupted_time_max(3);
     const clock::time_point now = clock::now();
     const int signal = interruptions::came();
-    if (each.stop_time) {
-        if (now > *each.stop_time + stop_time_max || interruptions::is_overdue())
+    if (each.is_stopped) {
+        if (each.process->is_overdue(signal != 0 ? interrupted_time_max : late_time_max))
             each.process->signal(SIGKILL);
     } else if (signal != 0 || now >= each.deadline) {
-        // A terminal has sent its signal to the task too, which ignores a quick repetition.
+        // A terminal has sent its signal to the task too, which ignores a repetition.
         each.process->signal(signal != 0 ? signal : SIGTERM);
-        each.stop_time = now;
+        each.is_stopped = true;
         each.end.is_late = signal == 0;
     }
 }

@@ -17,7 +17,21 @@ namespace {
 /// The tags of the frames: events, then the outcome or an exception.
 enum class item : std::uint8_t { event = event_item, done, exception };
 
-/// Describes the last handler: ` while n2 handled commit{id: 1} from n1 (event 12)`.
+/// Fills in the outcome of a trial that did not return.
+void complete_unfinished(outcome& result, const schedule& schedule, violation problem) {
+    result.verdict = verdict::violated;
+    result.violation = std::move(problem);
+    result.trace_hash = result.trace.hash();
+    result.counters.events = result.trace.size();
+    if (!result.trace.events().empty()) {
+        result.counters.virtual_time = result.trace.events().back().at.time_since_epoch();
+    }
+    result.met.assign(schedule.deviations.size(), true);
+    result.steps_taken = schedule.steps.size();
+}
+
+}  // namespace
+
 std::string handled_last(const trace& log, const name_map& hosts) {
     using enum event_kind;
     const auto events = log.events();
@@ -33,21 +47,6 @@ std::string handled_last(const trace& log, const name_map& hosts) {
     if (found->kind == deliver) text += " from " + host_name(hosts, found->source.node);
     return prefix + " handled " + text + suffix;
 }
-
-/// Fills in the outcome of a trial that did not return.
-void complete_unfinished(outcome& result, const schedule& schedule, violation problem) {
-    result.verdict = verdict::violated;
-    result.violation = std::move(problem);
-    result.trace_hash = result.trace.hash();
-    result.counters.events = result.trace.size();
-    if (!result.trace.events().empty()) {
-        result.counters.virtual_time = result.trace.events().back().at.time_since_epoch();
-    }
-    result.met.assign(schedule.deviations.size(), true);
-    result.steps_taken = schedule.steps.size();
-}
-
-}  // namespace
 
 void send_traced(const std::function<outcome(observer*)>& trial, shared_log& log,
                  const pipe_end& pipe, heartbeat& pulse) {

@@ -10,6 +10,9 @@
 /// How a worker sends a trial with its full trace: each event, and then the rest of the outcome.
 namespace partita::engine {
 
+/// Describes the last handler: ` while n2 handled commit{id: 1} from n1 (event 12)`.
+[[nodiscard]] std::string handled_last(const trace&, const name_map& hosts);
+
 /// In the worker. `trial` must pass all events to its argument.
 void send_traced(const std::function<outcome(observer*)>& trial, shared_log&, const pipe_end&,
                  heartbeat&);

@@ -108,7 +108,16 @@ std::shared_ptr<trial_queue::entry> trial_queue::await(const schedule& input, wa
         add(input, contents, is_traced, is_of_search ? urgency::in_turn : urgency::candidate);
     check();
     if (trial->has_ended) pool_.poll();
-    while (!trial->has_ended) {
+    for (;;) {
+        // Only here, so that a trial that was expected in vain cannot end the command.
+        if (trial->death && trial->death->is_hindered()) {
+            prepare_repetition(*trial->death, trial->attempts, &jobs_max_, &input);
+            trial->death.reset();
+            trial->result = outcome();
+            trial->has_ended = false;
+            check();
+        }
+        if (trial->has_ended) break;
         dispatch(trial);
         pool_.wait();
         if (!trial->has_ended) check();
@@ -155,18 +164,32 @@ void trial_queue::dispatch(const std::shared_ptr<entry>& awaited) {
     }
 }
 
+/// An idle worker has processes and memory too.
+void trial_queue::dismiss_surplus() {
+    for (auto it = slots_.begin(); it != slots_.end() && slots_.size() > jobs_max_;) {
+        if ((*it)->is_busy) {
+            ++it;
+            continue;
+        }
+        pool_.dismiss(*(*it)->process);
+        it = slots_.erase(it);
+    }
+}
+
 bool trial_queue::assign(const std::shared_ptr<entry>& trial) {
     constexpr std::chrono::milliseconds slow_trial_time(30);
+    dismiss_surplus();
     auto slot = std::ranges::find(
         slots_, false, [](const std::shared_ptr<worker_slot>& it) { return it->is_busy; });
     if (slot == slots_.end()) {
-        if (slots_.size() == options_.jobs) return false;
+        if (slots_.size() >= jobs_max_) return false;
         try {
             const auto added = std::make_shared<worker_slot>();
             start(added);
             slot = slots_.insert(slots_.end(), added);
-        } catch (const std::system_error&) {
-            if (slots_.empty()) throw;
+            failed_starts_ = 0;
+        } catch (const std::system_error& error) {
+            if (slots_.empty()) prepare_repetition(shortage_end(error.what()), failed_starts_);
             return false;
         }
     }
@@ -233,15 +256,15 @@ void trial_queue::take_end(const std::shared_ptr<worker_slot>& slot, const worke
     const std::shared_ptr<entry> trial = slot->trial.lock();
     if (!trial) return;
     trial->worker.reset();
-    // An external signal or an end between trials is probably not the trial's fault.
-    if ((end.from_outside || !pulse.busy.load()) && !std::exchange(trial->is_retried, true)) {
+    // An end between trials is probably not the trial's fault.
+    if (!end.is_hindered() && !pulse.busy.load() && !std::exchange(trial->is_retried, true)) {
         trial->result = outcome();
         return;
     }
     trial->has_ended = true;
     trial->death = end;
     trial->result.trace_hash = pulse.trace_hash.load();
-    if (!slot->is_traced) return;
+    if (!slot->is_traced || end.is_hindered()) return;
     take_unsent(slot->log, trial->order.schedule, trial->result);
     trial->crash_source = source_line(slot->log.crash());
 }

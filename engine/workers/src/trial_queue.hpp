@@ -42,6 +42,7 @@ class trial_queue final : public trial_lookahead {
         // These belong to the queue.
         std::weak_ptr<worker_slot> worker;  ///< while it runs
         bool is_retried = false;
+        unsigned attempts = 0;  ///< see prepare_repetition()
         std::size_t reply_bytes = 0;
     };
 
@@ -74,6 +75,7 @@ class trial_queue final : public trial_lookahead {
     void dispatch(const std::shared_ptr<entry>& awaited);
     /// Returns false if no worker is idle, or none can be started while others run.
     bool assign(const std::shared_ptr<entry>&);
+    void dismiss_surplus();
     void start(const std::shared_ptr<worker_slot>&);
     void take_frame(worker_slot&, frame_reader);
     void take_end(const std::shared_ptr<worker_slot>&, const worker_end&, const heartbeat&);
@@ -81,6 +83,8 @@ class trial_queue final : public trial_lookahead {
     bool shares_worker_;
     local_runner& local_;
     isolation_options options_;
+    std::size_t jobs_max_ = options_.jobs;  // lower after shortages
+    unsigned failed_starts_ = 0;            // in a row, of the only worker
     process_pool pool_;
     std::vector<std::shared_ptr<worker_slot>> slots_;
     std::list<std::weak_ptr<entry>> entries_;  // in the order of their first expectation

@@ -134,7 +134,8 @@ bool repeats_alike(std::uint64_t number, const trial_report& first,
                    const std::function<trial_report()>& repeat) {
     // Smaller than in check_determinism, because this runs often.
     const shaken_heap shaken({.seed = number, .bytes_max = 512, .blocks = 10});
-    return is_same_run(repeat(), first);
+    const trial_report second = repeat();
+    return second.is_timed_out || is_same_run(second, first);
 }
 
 // Only the bulk trials of a search are checked.

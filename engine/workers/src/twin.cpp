@@ -10,6 +10,7 @@
 #include <fstream>
 #include <iterator>
 #include <span>
+#include <stdexcept>
 #include <system_error>
 #include <thread>
 
@@ -94,14 +95,16 @@ twin_answer answer_to(const application& application, const twin_question& quest
 }
 
 /// The watchdog of the worker bounds the time without progress, and not that of the trial.
-twin_answer watched_answer_to(const application& application, const twin_question& question) {
+twin_answer watched_answer_to(const application& application, const twin_question& question) try {
     program_hang_time = std::chrono::milliseconds(question.watchdog_ms);
     const auto answer = call_in_worker<twin_answer>(
         [&] { return answer_to(application, question); }, program_hang_time);
     if (answer) return *answer;
     // The first run has not ended its process, so a crash is a difference.
     const violation end = violation_of(answer.error(), program_hang_time);
-    return {.is_timed_out = kind_of(end) == violation_kind::hang || answer.error().from_outside};
+    return {.is_timed_out = kind_of(end) == violation_kind::hang};
+} catch (const std::runtime_error&) {
+    return {.is_timed_out = true};  // the computer has hindered every attempt
 }
 
 /// The list that execve takes, which ends with null.

@@ -185,6 +185,7 @@ detail::undisturbed_cache& local_runner::measurements() { return engine_->measur
 // ---- determinism ----
 
 std::optional<divergence> difference_between(const outcome& first, const outcome& second) {
+    if (first.is_timed_out || second.is_timed_out) return std::nullopt;
     if (first.trace_hash != second.trace_hash) return first_divergence(first.trace, second.trace);
     if (is_same_run(first, second)) return std::nullopt;
     const auto [one, other] = std::ranges::mismatch(first.printed, second.printed, {},

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include <partita/text/shortage.hpp>
 #include <partita/trials/gap_rule.hpp>
 #include <partita/trials/supervision.hpp>
 #include <partita/trials/test_parameters.hpp>
@@ -28,8 +29,10 @@ outcome run_unreviewed(const prepared_schedule& schedule, std::span<const decisi
     for (int count = 0;; ++count) {
         if (query.task != nullptr)
             *query.task = {.skip = query.task->skip, .plan = query.task->plan};
+        const std::uint64_t earlier_shortages = shortages.count;
         trial_attempt attempt =
             attempt_trial(amended ? *amended : schedule, decisions, query, config, space);
+        if (shortages.count != earlier_shortages) throw_last_shortage();
         if (!attempt.has_cache_failed) {
             if (!attempt.amendment || count >= amendments_max) {
                 doubts = std::move(attempt.doubts);

@@ -8,6 +8,8 @@
 #include <new>
 #include <vector>
 
+#include <partita/text/shortage.hpp>
+
 namespace partita {
 namespace detail {
 
@@ -56,7 +58,7 @@ class block_store {
         void* const memory = bytes < aligned_bytes_min
                                  ? std::malloc(bytes)
                                  : std::aligned_alloc(memory_block::alignment, bytes);
-        if (memory == nullptr) throw std::bad_alloc();
+        if (memory == nullptr) partita::detail::fail_allocation();
         return new (memory) memory_block(capacity);
     }
     static void release(memory_block* block) {

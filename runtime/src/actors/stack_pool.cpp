@@ -8,6 +8,8 @@
 #include <cstring>
 #include <new>
 
+#include <partita/text/shortage.hpp>
+
 #include "actors/sanitizers.hpp"
 
 namespace partita {
@@ -48,7 +50,7 @@ void stack_pool::map_slab() {
     // NORESERVE: a stack costs memory only where it is touched.
     void* const slab = mmap(nullptr, slab_bytes, PROT_READ | PROT_WRITE,
                             MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-    if (slab == MAP_FAILED) throw std::bad_alloc();
+    if (slab == MAP_FAILED) partita::detail::fail_allocation();
     madvise(slab, slab_bytes, MADV_NOHUGEPAGE);
     slabs_.push_back(static_cast<std::byte*>(slab));
     free_.reserve(total_ + slab_bytes / stride_);

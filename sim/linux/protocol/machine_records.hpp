@@ -265,6 +265,8 @@ struct call_ended {
 /// The guest kernel cannot continue. Data: `KIND: DETAILS`.
 struct limit_reached {
     static constexpr record_kind kind = machine_record(18);
+    /// The real computer has refused something. Data: the cause, with its remedy.
+    std::uint32_t is_shortage = 0;
 };
 
 /// The programs depend on a file of the real machine. Data: its absolute path.

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include <thread>
+#include <ctime>
 
 #include <engine/searching/exploration.hpp>
 #include <partita/text/progress.hpp>
@@ -28,10 +28,11 @@ verdict verdict_of_slow_check(bool is_own) {
         define_application("slow").always("slow", "", [is_own](const evidence&) {
             std::optional<detail::unwatched_scope> scope;
             if (is_own) scope.emplace();
-            std::this_thread::sleep_for(is_own ? 1500ms : 1min);
+            const std::clock_t end = std::clock() + (is_own ? 1 : 60) * CLOCKS_PER_SEC;
+            while (std::clock() < end) continue;
             return std::optional<finding>{};
         });
-    return run_isolated(app, undisturbed(app), {.watchdog = 500ms}).verdict;
+    return run_isolated(app, undisturbed(app), {.watchdog = 300ms}).verdict;
 }
 
 TEST(watchdog, spares_a_check_of_partita_but_not_a_property_of_the_user) {

@@ -61,6 +61,11 @@ inline long real_auxiliary_value(const long* first_stack, long key) {
 /// `KIND: DETAILS`, such as `thread limit: a node has more than 4,096 threads`. Does not allocate.
 [[noreturn]] void reach_limit(std::string_view reason);
 
+enum class shortage : unsigned char { processes, descriptors, memory };
+
+/// Ends the trial without a result, because the real computer has refused something.
+[[noreturn]] void end_with(shortage);
+
 }  // namespace partita::guest
 
 #define GUEST_QUOTED(text) #text

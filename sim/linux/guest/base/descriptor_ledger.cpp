@@ -64,7 +64,7 @@ std::array<bool, members_max> find_unneeded_members() {
 void begin_ledger() {
     if (real(SYS_mmap, ledger_address, sizeof(descriptor_ledger), PROT_READ | PROT_WRITE,
              MAP_SHARED | MAP_ANONYMOUS | MAP_FIXED | MAP_NORESERVE, -1) < 0)
-        reach_limit("memory limit: this machine refuses shared memory");
+        end_with(shortage::memory);
 }
 
 void enter_descriptor(long descriptor, ledger_member owner) {

@@ -32,7 +32,7 @@ char* map_heap(long address, int flags, long file = -1) {
     const long start =
         real(SYS_mmap, address, heap_bytes, PROT_READ | PROT_WRITE,
              flags | MAP_FIXED | MAP_NORESERVE | (file < 0 ? MAP_ANONYMOUS : 0), file);
-    if (start < 0) reach_limit("memory limit: this machine refuses 1 GiB of address space");
+    if (start < 0) end_with(shortage::memory);
     return as<char*>(start);
 }
 
@@ -65,7 +65,7 @@ long copy_heap() {
     const long copy = real(SYS_memfd_create, "heap", 0);
     if (copy < 0 || real(SYS_ftruncate, copy, heap_bytes) != 0 ||
         real(SYS_pwrite64, copy, heap_address, bytes, 0) != bytes)
-        reach_limit("memory limit: the real machine has no memory for a copy of a node");
+        end_with(copy == -EMFILE ? shortage::descriptors : shortage::memory);
     return copy;
 }
 

@@ -24,14 +24,10 @@ struct real_file_table {
 };
 constinit shared_state<real_file_table> real_files;
 
-[[noreturn]] void run_out_of_file_memory() {
-    reach_limit("memory limit: the real machine has no memory for a node's files");
-}
-
 long create_memory_file(long bytes) {
     const long descriptor = check_real_descriptor(real(SYS_memfd_create, "file", 0));
     if (descriptor < 0 || (bytes > 0 && real(SYS_ftruncate, descriptor, bytes) != 0))
-        run_out_of_file_memory();
+        end_with(shortage::memory);
     return descriptor;
 }
 
@@ -53,7 +49,7 @@ void copy_file_part(long source, long copy, long start, long end) {
         real(SYS_lseek, copy, offset, SEEK_SET);
         while (offset < stop) {
             if (real(SYS_sendfile, copy, source, &offset, stop - offset) <= 0)
-                run_out_of_file_memory();
+                end_with(shortage::memory);
         }
     }
 }
@@ -132,18 +128,18 @@ long real_file::read(char* buffer, long bytes, long offset) const {
 void real_file::write(std::string_view bytes, long offset) {
     const long descriptor = for_change(offset, offset + std::ssize(bytes));
     if (real(SYS_pwrite64, descriptor, bytes.data(), bytes.size(), offset) != std::ssize(bytes))
-        run_out_of_file_memory();
+        end_with(shortage::memory);
 }
 
 void real_file::resize(long bytes) {
-    if (real(SYS_ftruncate, for_change(bytes, bytes), bytes) != 0) run_out_of_file_memory();
+    if (real(SYS_ftruncate, for_change(bytes, bytes), bytes) != 0) end_with(shortage::memory);
     is_in_base_.resize(std::min(is_in_base_.size(), chunks_before(bytes)));
 }
 
 void real_file::punch_hole(long offset, long bytes) {
     constexpr int mode = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE;
     if (real(SYS_fallocate, for_change(offset, offset + bytes), mode, offset, bytes) != 0)
-        run_out_of_file_memory();
+        end_with(shortage::memory);
 }
 
 const std::set<long>& real_descriptors() { return real_files->descriptors; }
@@ -156,9 +152,8 @@ void inherit_real_files(ledger_member fork) {
 ledger_member own_ledger_member() { return real_files->member; }
 
 long check_real_descriptor(long outcome) {
-    if (outcome == -EMFILE || outcome == -ENFILE)
-        reach_limit("file limit: a node needs more real descriptors than this machine allows");
-    if (outcome == -ENOMEM) run_out_of_file_memory();
+    if (outcome == -EMFILE || outcome == -ENFILE) end_with(shortage::descriptors);
+    if (outcome == -ENOMEM) end_with(shortage::memory);
     return outcome;
 }
 

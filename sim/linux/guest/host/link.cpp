@@ -198,7 +198,7 @@ long fork_real_process(bool shares_descriptors) {
     const long parent = real(SYS_getppid);
     const long child =
         real(SYS_clone, (shares_descriptors ? CLONE_FILES : 0) | CLONE_PARENT | SIGCHLD);
-    if (child < 0) reach_limit("process limit: this machine cannot start another process");
+    if (child < 0) end_with(shortage::processes);
     if (child != 0) return child;
     real(SYS_prctl, PR_SET_PDEATHSIG, SIGKILL);
     if (real(SYS_getppid) != parent) exit_real_process();
@@ -251,6 +251,21 @@ long& simulator_socket() { return simulator->socket; }
 
 void halt() {
     write_remaining();
+    wait_for_end();
+}
+
+void end_with(shortage kind) {
+    std::string_view cause =
+        "this system refuses more memory; raise `ulimit -v`, `ulimit -d`, `ulimit -f` or the "
+        "container's limit on memory";
+    if (kind == shortage::processes)
+        cause =
+            "this system refuses another process; raise `ulimit -u` or the container's limit on "
+            "processes";
+    if (kind == shortage::descriptors)
+        cause = "this system refuses another descriptor; raise `ulimit -n`";
+    // Without the buffered records, which the simulator would keep for other trials.
+    write_record(protocol::limit_reached{.is_shortage = 1}, cause);
     wait_for_end();
 }
 

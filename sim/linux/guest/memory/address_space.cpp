@@ -1,5 +1,7 @@
 #include "address_space.hpp"
 
+#include <sys/resource.h>
+
 #include "../base/heap.hpp"
 
 namespace partita::guest {
@@ -15,6 +17,17 @@ bool is_of_program(long address, long bytes) {
 
 bool exceeds_limit(long total_bytes) {
     return as<rlim_t>(total_bytes) > this_process().limits[RLIMIT_AS].rlim_cur;
+}
+
+/// The program must not see the limits of the real computer. Its own have been checked before.
+long check_real_memory(long outcome) {
+    if (outcome != -ENOMEM) return outcome;
+    for (const int resource : {RLIMIT_AS, RLIMIT_DATA}) {
+        rlimit limit{};
+        real(SYS_getrlimit, resource, &limit);
+        if (limit.rlim_cur != RLIM_INFINITY) end_with(shortage::memory);
+    }
+    return outcome;
 }
 
 /// Other flags would make the result depend on the real machine, or only cost time.
@@ -191,7 +204,7 @@ long address_space::map(const map_request& request) {
     if (is_data && !has(request.flags, MAP_NORESERVE) && request.bytes > reserved_bytes_max)
         return -ENOMEM;
     stubs.give_way(address, request.bytes);
-    TRY(map_real(address, request));
+    TRY(check_real_memory(map_real(address, request)));
     remember(address, {.end = address + request.bytes,
                        .protection = request.protection,
                        .is_populated = has(request.flags, MAP_POPULATE | MAP_LOCKED),
@@ -220,7 +233,7 @@ long address_space::protect(long address, long bytes, int protection) {
     }
     const bool is_data = has(protection, PROT_WRITE) && first != last && !first->second.is_shared();
     if (is_data && exceeds_data_limit(address, bytes)) return -ENOMEM;
-    TRY(real(SYS_mprotect, address, bytes, protection));
+    TRY(check_real_memory(real(SYS_mprotect, address, bytes, protection)));
     if (has(protection, PROT_EXEC)) breakpoint_version = 0;
     for (auto it = first; it != last; ++it) {
         mapping& range = it->second;
@@ -244,14 +257,15 @@ long address_space::remap(long address, long bytes, long new_bytes, int flags, l
     stubs.give_way(address, new_bytes);
     const bool fits = new_bytes <= bytes || is_free(address + bytes, new_bytes - bytes);
     if (!has(flags, MREMAP_FIXED | MREMAP_DONTUNMAP) && fits) {
-        target = TRY(real(SYS_mremap, address, bytes, new_bytes, 0));
+        target = TRY(check_real_memory(real(SYS_mremap, address, bytes, new_bytes, 0)));
     } else {
         if (!has(flags, MREMAP_MAYMOVE)) return -ENOMEM;
         const int placement = has(flags, MREMAP_FIXED) ? MAP_FIXED : 0;
         target = TRY(choose_address(
             {.address = placement != 0 ? target : 0, .bytes = new_bytes, .flags = placement}));
         stubs.give_way(target, new_bytes);
-        TRY(real(SYS_mremap, address, bytes, new_bytes, flags | MREMAP_FIXED, target));
+        TRY(check_real_memory(
+            real(SYS_mremap, address, bytes, new_bytes, flags | MREMAP_FIXED, target)));
     }
     if (!has(flags, MREMAP_DONTUNMAP)) forget(address, bytes);
     moved.end = target + new_bytes;
@@ -298,7 +312,7 @@ void address_space::map_shared_again() const {
                                                 .flags = MAP_SHARED,
                                                 .offset = range.offset,
                                                 .source = range.source});
-        if (outcome != address) reach_limit("memory limit: this machine refuses shared memory");
+        if (outcome != address) end_with(shortage::memory);
     }
 }
 

@@ -4,6 +4,7 @@
 
 #include <processor/guest.hpp>
 
+#include "../base/real_file.hpp"
 #include "../base/user_memory.hpp"
 
 namespace partita::guest {
@@ -11,7 +12,7 @@ namespace {
 
 /// Writes as a debugger does, for a computer that forbids writable code.
 void force_write(long address, std::string_view bytes) {
-    const long file = real(SYS_openat, AT_FDCWD, "/proc/self/mem", O_WRONLY);
+    const long file = check_real_descriptor(real(SYS_openat, AT_FDCWD, "/proc/self/mem", O_WRONLY));
     const long count =
         file < 0 ? file : real(SYS_pwrite64, file, bytes.data(), bytes.size(), address);
     if (file >= 0) real(SYS_close, file);

@@ -6,6 +6,7 @@
 #include <protocol/thread_records.hpp>
 
 #include "../base/heap.hpp"
+#include "../base/real_file.hpp"
 #include "../base/user_memory.hpp"
 #include "../host/link.hpp"
 #include "../host/machine.hpp"
@@ -34,7 +35,8 @@ const std::vector<std::uint32_t>& uncontrolled_in(const mapping_source& source) 
 bool is_as_in_real_file(const mapping_source& source, long offset) {
     constexpr long compared_bytes = 64;
     if (!source.content->is_in_memory()) return true;
-    const long descriptor = real(SYS_openat, AT_FDCWD, real_path(source.name).c_str(), O_RDONLY);
+    const long descriptor =
+        check_real_descriptor(real(SYS_openat, AT_FDCWD, real_path(source.name).c_str(), O_RDONLY));
     if (descriptor < 0) return false;
     const long start = std::max(offset - compared_bytes / 2, 0L);
     std::array<char, compared_bytes> original{};

@@ -28,8 +28,8 @@ std::string_view index_block(const mount_point& mount, images::block_place place
     const auto [entry, is_new] = index_blocks->try_emplace({mount.origin, place.offset});
     if (!is_new) return entry->second;
     entry->second.resize(place.bytes);
-    const long opened =
-        real(SYS_openat, AT_FDCWD, join_path(mount.origin, images::index_file).c_str(), O_RDONLY);
+    const long opened = check_real_descriptor(
+        real(SYS_openat, AT_FDCWD, join_path(mount.origin, images::index_file).c_str(), O_RDONLY));
     if (opened < 0 || real(SYS_pread64, *real_file(opened), entry->second.data(), place.bytes,
                            place.offset) != std::ssize(entry->second))
         reach_limit("image: the index of an image cannot be read from the cache");

@@ -212,7 +212,8 @@ void substitute_file(std::string path, file_substitute substitute) {
 
 std::string read_machine_file(const char* path) {
     std::string text;
-    const long opened = real(SYS_openat, AT_FDCWD, path, O_RDONLY | O_NONBLOCK);
+    const long opened =
+        check_real_descriptor(real(SYS_openat, AT_FDCWD, path, O_RDONLY | O_NONBLOCK));
     if (opened < 0) return text;
     const real_file file(opened);
     char buffer[page_bytes];

@@ -12,6 +12,7 @@
 
 #include <partita/runtime/node.hpp>
 #include <partita/runtime/progress.hpp>
+#include <partita/text/shortage.hpp>
 
 #include "../../protocol/machine_records.hpp"
 #include "../../protocol/thread_records.hpp"
@@ -33,7 +34,9 @@ void cannot_simulate(std::string reason) {
 }
 
 void lose_process() {
-    cannot_simulate("process lost: the system ended the node's process or did not start it");
+    cannot_simulate(
+        "this system has ended the process of a simulated machine; it may lack memory, or a limit "
+        "of `ulimit` or of the container is too low");
 }
 
 guest_process::guest_process(std::shared_ptr<machine_keeper> keeper)
@@ -44,7 +47,7 @@ std::unique_ptr<guest_process> guest_process::start(std::shared_ptr<machine_keep
     const owned_descriptor other_end = process->open_socket();
     const result<int> child =
         process->keeper_ ? process->keeper_->start(*other_end) : spawn_guest(*other_end);
-    if (!child) cannot_simulate("process lost: " + child.error().message);
+    if (!child) cannot_simulate(child.error().message);
     process->group_ = process->watched_group_ = *child;
     if (process->keeper_) process->processor_->add_new(*child);
     return process;
@@ -64,7 +67,7 @@ owned_descriptor guest_process::open_socket() {
     owned_descriptor own_end;
     owned_descriptor other_end;
     std::tie(own_end, other_end) = open_socket_pair(SOCK_STREAM);
-    if (!own_end) lose_process();
+    if (!own_end) cannot_simulate("this system refuses a pair of sockets; raise `ulimit -n`");
     socket_ = std::move(own_end);
     // Snapshots that share the guest's descriptors keep its end open, so a killed guest may show
     // only as silence.
@@ -74,6 +77,7 @@ owned_descriptor guest_process::open_socket() {
 }
 
 void guest_process::write(std::string_view records) {
+    expect_process(watched_group_);
     while (!records.empty()) {
         const ssize_t count = ::send(*socket_, records.data(), records.size(), MSG_NOSIGNAL);
         if (count < 0 && errno != EINTR) lose_process();
@@ -87,6 +91,8 @@ bool guest_process::was_killed() const { return kill(-watched_group_, 0) != 0; }
 std::string_view guest_process::peek(std::size_t size) {
     while (incoming_.size() - position_ < size) {
         incoming_.erase(0, std::exchange(position_, 0));
+        expect_process(watched_group_);
+        if (is_trial_abandoned()) cannot_simulate("interrupted");
         std::array<char, 1 << 16> buffer;
         const ssize_t count = read(*socket_, buffer.data(), buffer.size());
         if (count > 0) {
@@ -108,6 +114,9 @@ std::string_view guest_process::receive() {
         position_ += size;
         const protocol::record next = protocol::record_in(bytes);
         if (next.is<protocol::still_computing>()) continue;
+        if (next.is<protocol::limit_reached>() &&
+            next.as<protocol::limit_reached>().is_shortage != 0)
+            cannot_simulate(std::string(next.data));
         if (!next.is<protocol::carrier_ended>()) return bytes;
         const int ended = next.as<protocol::carrier_ended>().process;
         while (!keeper_ && waitpid(ended, nullptr, 0) < 0 && errno == EINTR) continue;

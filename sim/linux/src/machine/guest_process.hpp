@@ -21,7 +21,8 @@ namespace partita::detail {
 /// Ends the trial as inconclusive, or for the kind `hang` as violated. `reason` is `KIND: DETAILS`.
 [[noreturn]] void cannot_simulate(std::string reason);
 
-/// The same, because the real processes of a node have ended.
+/// The same, because the real processes of a node have ended. For a guest_process, a
+/// bound_reached always has a cause outside the trial; see report_shortage().
 [[noreturn]] void lose_process();
 
 class machine_keeper;

@@ -6,6 +6,7 @@
 
 #include <partita/runtime/node.hpp>
 #include <partita/runtime/progress.hpp>
+#include <partita/text/shortage.hpp>
 
 #include "../../protocol/machine_records.hpp"
 #include "../../protocol/thread_records.hpp"
@@ -22,6 +23,17 @@ constexpr std::chrono::milliseconds shelved_cost_min(5);
 std::string in_mebibytes(std::size_t bytes) {
     constexpr std::size_t mebibyte = 1 << 20;
     return std::to_string(bytes / mebibyte) + " MiB";
+}
+
+/// For the calls of a guest_process that the trial cannot do without.
+template <typename Call>
+auto reporting_shortage(const Call& call) {
+    try {
+        return call();
+    } catch (const bound_reached& loss) {
+        report_shortage(loss.which);
+        throw;
+    }
 }
 
 }  // namespace
@@ -90,7 +102,7 @@ void conversation::limit_input() {
     if (is_small || (is_recorded_ && has_room())) return;
     need_process();
     is_recorded_ = false;
-    input_.all().write_to(*machine_.process);
+    reporting_shortage([this] { input_.all().write_to(*machine_.process); });
     input_.clear();
 }
 
@@ -103,7 +115,8 @@ protocol::record conversation::receive() {
         return cached_output_.take_first(last_block_);
     }
     last_block_.reset();
-    const std::string_view bytes = machine_.process->receive();
+    const std::string_view bytes =
+        reporting_shortage([this] { return machine_.process->receive(); });
     protocol::record next = protocol::record_in(bytes);
     if (!is_recorded_) return next;
     if (needs_block(next.kind, next.data.size())) {
@@ -150,7 +163,7 @@ void conversation::begin_exchange() {
     }
     need_process();
     if (is_recorded_) start_ = real_time();
-    input_.all().write_to(*machine_.process);
+    reporting_shortage([this] { input_.all().write_to(*machine_.process); });
 }
 
 void conversation::end_exchange() {
@@ -175,7 +188,7 @@ void conversation::end_exchange() {
 void conversation::need_process() {
     if (machine_.process) return;
     if (!tree_) {
-        machine_.process = guest_process::start();
+        machine_.process = reporting_shortage([] { return guest_process::start(); });
         return;
     }
     try {

@@ -13,14 +13,15 @@
 #include <partita/workers/cli_names.hpp>
 
 /// Runs trials in worker processes, so that an application that crashes, aborts, hangs or corrupts
-/// memory ends only one worker, not the search.
+/// memory ends only one worker, not the search. A trial that the real computer hinders is repeated.
+/// If that does not help, the functions here throw; see interruptions::stop_for().
 namespace partita::engine {
 
 struct isolation_options {
     /// Worker processes, 1 to 256.
     std::size_t jobs = 1;
-    /// Real time that one handler may take before its worker is killed and the trial counts as
-    /// violated with kind "hang".
+    /// Processor time that one handler may take before its worker is killed and the trial counts as
+    /// violated with kind "hang". A trial that sleeps for this long has no result.
     std::chrono::milliseconds watchdog{10'000};
     /// Every Nth trial of a search runs twice with different heap layouts, and the trace hashes are
     /// compared. 0 disables this.

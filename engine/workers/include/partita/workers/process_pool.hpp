@@ -39,6 +39,10 @@ class process_pool {
         void set_awaited(bool);
 
         void signal(int number) const;
+        /// For a pool without a watchdog; see worker::overdue().
+        [[nodiscard]] bool is_overdue(std::chrono::milliseconds limit) {
+            return process_.overdue(limit).has_value();
+        }
         [[nodiscard]] const heartbeat& pulse() const { return process_.pulse(); }
 
        private:

@@ -82,7 +82,7 @@ class task_pool {
         process_pool::member* process = nullptr;
         clock::time_point start = clock::now();
         clock::time_point deadline;
-        std::optional<clock::time_point> stop_time{};
+        bool is_stopped = false;
         task_end end{};
     };
 

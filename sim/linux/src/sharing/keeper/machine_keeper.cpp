@@ -14,6 +14,7 @@
 
 #include <partita/processes/process_actor.hpp>
 #include <partita/runtime/computer.hpp>
+#include <partita/text/shortage.hpp>
 
 #include "machine/cycle_counter.hpp"
 
@@ -58,6 +59,7 @@ machine_keeper::~machine_keeper() {
 bool machine_keeper::send(keeper_request request, std::string_view data,
                           std::span<const int> passed) const {
     request.sender = getpid();
+    expect_process(process_);
     return pass_descriptors(*socket_, bytes_of_items<keeper_request>({&request, 1}).append(data),
                             passed);
 }
@@ -78,7 +80,10 @@ passed_message machine_keeper::ask(const keeper_request& request, int passed) co
 
 result<int> machine_keeper::start(int guest_socket) const {
     const passed_message reply = ask({.verb = keeper_verb::start}, guest_socket);
-    if (reply.bytes.empty()) return fail(error_code::unsupported, "the keeper has ended");
+    if (reply.bytes.empty())
+        return fail(error_code::unsupported,
+                    "this system refuses a descriptor, or has ended the keeper of the machines; "
+                    "raise `ulimit -n`");
     std::string_view text = reply.bytes;
     const int group = take_keeper_request(text).group;
     if (group == 0) return fail(error_code::unsupported, std::string(text));
