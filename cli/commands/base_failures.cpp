@@ -148,22 +148,28 @@ class base_checkout final : public base_build {
 
     [[nodiscard]] bool holds_only_there(const application& app,
                                         const schedule& input) const override {
-        using clock = std::chrono::steady_clock;
-        constexpr int time_factor = 10;
         // A runner may exit with 0 if it has no test of that name.
         if (is_of_named_test(input) && !options_.tests.contains(test_of(input).value().second))
             return false;
-        const clock::time_point start = clock::now();
-        if (!holds(input)) return false;
-        const clock::time_point late = clock::now() + time_factor * (clock::now() - start);
-        isolation_options bounded = options_.isolation;
-        bounded.deadline = std::min(bounded.deadline, late + 2 * bounded.watchdog);
-        try {
-            return run_warm(app, input, bounded).verdict != verdict::holds;
-        } catch (const interrupted&) {
-            if (interruptions::came() != 0) throw;
-            return clock::now() >= late;  // the deadline of the search may have come earlier
+        // The computer may have held up one run, so a late one has a second chance.
+        constexpr int rounds = 2;
+        constexpr int time_factor = 10;
+        using clock = std::chrono::steady_clock;
+        for (int round = 0; round < rounds; ++round) {
+            const clock::time_point start = clock::now();
+            if (!holds(input)) return false;
+            const clock::time_point late = clock::now() + time_factor * (clock::now() - start);
+            isolation_options bounded = options_.isolation;
+            bounded.deadline = std::min(bounded.deadline, late + 2 * bounded.watchdog);
+            try {
+                return run_warm(app, input, bounded).verdict != verdict::holds;
+            } catch (const interrupted&) {
+                if (interruptions::came() != 0) throw;
+                // The deadline of the search may have come earlier.
+                if (clock::now() < late) return round != 0;
+            }
         }
+        return true;
     }
 
     [[nodiscard]] bool has_failure(const subject& target, const schedule& input,

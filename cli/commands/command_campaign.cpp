@@ -205,8 +205,18 @@ int run_one_shard(const session& invocation, const campaign_arguments& args) {
     const interruptions signal_guard;
     const std::unique_ptr<resume_file> units = open_progress(work, file);
     unit_progress progress(*units, work.directory);
-    run_units(invocation, work, shard, progress, isolation_of(args.workers),
-              [&](unit_outcome it) { progress.add(std::move(it)); });
+    try {
+        run_units(invocation, work, shard, progress, isolation_of(args.workers),
+                  [&](unit_outcome it) { progress.add(std::move(it)); });
+    } catch (const interrupted&) {
+        const campaign_results part = results_of(work, shard, progress);
+        const auto left = static_cast<std::size_t>(
+            std::ranges::count(part.units, unit_end::not_run, &campaign_unit::end));
+        complain("interrupted: " + std::to_string(part.units.size() - left) + " of " +
+                 counted(part.units.size(), "unit") + " done, " +
+                 counted(part.found.size(), "counterexample") + "; the same command continues");
+        return exit_code::inconclusive;
+    }
     const campaign_results result = results_of(work, shard, progress);
     write_results(file, result);
     units->remove();

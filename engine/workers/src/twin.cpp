@@ -50,11 +50,11 @@ struct twin_answer {
     std::uint64_t output_hash = 0;
     std::vector<std::uint64_t> lines{};  ///< digests of all events, when a line was wanted
     std::string line{};
-    bool is_timed_out = false;  ///< so that the hashes say nothing
+    bool has_no_result = false;  ///< so that the hashes say nothing
 };
 
 PARTITA_MESSAGE(twin_question, schedule, event, file, property, watchdog_ms, variables)
-PARTITA_MESSAGE(twin_answer, trace_hash, output_hash, lines, line, is_timed_out)
+PARTITA_MESSAGE(twin_answer, trace_hash, output_hash, lines, line, has_no_result)
 
 bool can_start_twin = false;
 
@@ -82,9 +82,11 @@ twin_question question_about(const application& app, const schedule& trial, std:
 
 twin_answer answer_to(const application& application, const twin_question& question) {
     const outcome result = run(application, question.schedule, {.record_sites = false});
+    // The first run had a valid schedule, so this process lacks something, such as a child.
+    if (has_kind(result, violation_kind::bad_schedule)) return {.has_no_result = true};
     twin_answer answer{.trace_hash = result.trace_hash,
                        .output_hash = result.output_hash,
-                       .is_timed_out = result.is_timed_out};
+                       .has_no_result = result.is_timed_out};
     if (question.event == 0) return answer;
     const auto events = result.trace.events();
     for (const traced_event& each : events)
@@ -102,9 +104,9 @@ twin_answer watched_answer_to(const application& application, const twin_questio
     if (answer) return *answer;
     // The first run has not ended its process, so a crash is a difference.
     const violation end = violation_of(answer.error(), program_hang_time);
-    return {.is_timed_out = kind_of(end) == violation_kind::hang};
+    return {.has_no_result = kind_of(end) == violation_kind::hang};
 } catch (const std::runtime_error&) {
-    return {.is_timed_out = true};  // the computer has hindered every attempt
+    return {.has_no_result = true};  // the computer has hindered every attempt
 }
 
 /// The list that execve takes, which ends with null.
@@ -169,7 +171,7 @@ class twin_check::twin_process {
             if (const auto frame = frames_.next()) {
                 if (answers_++ != question) continue;
                 auto answer = frame_reader(*frame).take<twin_answer>();
-                return answer.is_timed_out ? std::nullopt : std::optional(std::move(answer));
+                return answer.has_no_result ? std::nullopt : std::optional(std::move(answer));
             }
             if (interruptions::came() != 0) throw interrupted();
             if (std::chrono::steady_clock::now() > deadline) return std::nullopt;

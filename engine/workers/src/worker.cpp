@@ -41,6 +41,7 @@ constexpr int exit_wait_ms = 1'000;
 heartbeat* own_pulse = nullptr;
 pid_t own_process = 0;
 
+constexpr const char* refusal_kind = "refusal";
 constexpr std::string_view lack_of_memory =
     "this system refuses more memory; raise `ulimit -v`, `ulimit -d` or the container's limit on "
     "memory";
@@ -214,7 +215,7 @@ unsigned attempts_max(hindrance kind) {
 }  // namespace
 
 worker_end shortage_end(std::string cause) {
-    return {.kind = "shortage", .hindrance = hindrance::shortage, .cause = std::move(cause)};
+    return {.kind = refusal_kind, .hindrance = hindrance::shortage, .cause = std::move(cause)};
 }
 
 void prepare_repetition(const worker_end& end, unsigned& attempts, std::size_t* jobs,
@@ -225,8 +226,11 @@ void prepare_repetition(const worker_end& end, unsigned& attempts, std::size_t* 
         *jobs /= 2;
         return;
     }
-    if (++attempts >= attempts_max(end.hindrance))
-        interruptions::stop_for(end.cause, trial != nullptr ? to_text(*trial) : "");
+    if (++attempts >= attempts_max(end.hindrance)) {
+        // A limit that is too low has little to do with the trial that has met it.
+        const bool names_trial = trial != nullptr && end.kind != refusal_kind;
+        interruptions::stop_for(end.cause, names_trial ? to_text(*trial) : "");
+    }
     // The processes of the last attempt must end first, and other programs may free something.
     if (is_repeated_shortage) std::this_thread::sleep_for(attempts * pause);
 }
