@@ -136,10 +136,11 @@ void replay_in_parallel(const session& invocation, std::vector<stored_schedule> 
             for (std::uint64_t index = first; index < next; ++index)
                 output.send(index, answer_for(invocation, inputs[index], share, neighbours_max));
         };
-        const auto check_end = [&, first, last = next](const task_end&) {
+        const auto check_end = [&, first, last = next](const task_end& ending) {
             const auto lost = awaited.lower_bound(first);
             if (lost != awaited.end() && *lost < last && interruptions::came() == 0)
-                fail_at(*lost, inputs[*lost].name + ": its replay has ended without a result");
+                fail_at(*lost, inputs[*lost].name +
+                                   ": its replay has ended without a result: " + ending.error);
         };
         pool.start({.body = replay_all, .on_values = take, .on_end = check_end});
     }

@@ -32,7 +32,7 @@ command_definition command_of(std::string usage,
 
 /// `sleep` sleeps for one second and responds with the seconds that passed by its clock; `work`
 /// keeps the process busy for one second while a timer is due. `pay` stores two entries, each with
-/// a sync of its own, and `paid` lists them.
+/// a sync of its own, and `paid` lists them. `dawdle` keeps the process busy before a sync.
 application sleepers() {
     return define_application("sleepers")
         .nodes({.least = 1, .most = 3, .usual = 1})
@@ -58,6 +58,14 @@ application sleepers() {
                                     self.storage().put(key, "1");
                                     self.storage().sync();
                                 }
+                                return response::ok();
+                            }))
+        .command(command_of("dawdle",
+                            [](fiber_context& self, const command&) {
+                                self.sleep(1ms);
+                                std::this_thread::sleep_for(300ms);
+                                self.storage().put("late", "1");
+                                self.storage().sync();
                                 return response::ok();
                             }))
         .command(command_of("paid",
@@ -171,6 +179,14 @@ TEST(cluster_sites, timers_are_sites_and_are_numbered_over_all_incarnations) {
     }
     const auto again = call(here, {"replay", "rec.json"});
     EXPECT_EQ(again.code, 0) << again;
+}
+
+TEST(cluster_sites, a_node_that_restarts_while_it_is_polled_does_not_hang) {
+    const test_directory here;
+    here.write("polled.schedule", "app sleepers\nn1 dawdle\nrestart n1 at sync #1\n");
+    const auto run = call(here, {"cluster", "polled.schedule", "--json"});
+    ASSERT_EQ(run.code, 0) << run;
+    EXPECT_EQ(run.json()["history"][0]["response"], "unknown node down") << run;
 }
 
 TEST(cluster_sites, a_message_waits_for_a_timer_or_until_quiet_as_in_simulation) {

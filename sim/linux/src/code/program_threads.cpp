@@ -282,7 +282,7 @@ void program_threads::end_at_loop(context& self, const protocol::loop_found& rep
                         ", and no other thread ends the loop");
     if (resources_ != nullptr) resources_->is_timed_out = true;
     cannot_simulate("hang: " + thread + " made no system call for " +
-                    to_text(duration(program_hang_time)) + " of real time" + where);
+                    to_text(duration(program_hang_time)) + " of processor time" + where);
 }
 
 void program_threads::apply(context& self, const protocol::record& next, std::int64_t uptime,
