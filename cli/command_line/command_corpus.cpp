@@ -17,8 +17,8 @@
 #include <engine/replaying/schedule_source.hpp>
 #include <engine/replaying/site_check.hpp>
 #include <engine/wording/outcome_text.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/text/number.hpp>
-#include <partita/text/secrets.hpp>
 #include <partita/text/shell_words.hpp>
 #include "stored_commands.hpp"
 
@@ -271,7 +271,7 @@ void remember_stored_values(const schedule& input, const std::vector<std::string
                 const std::string name = word.substr(0, word.find('='));
                 if (name != word && std::ranges::count(names, name) != 0 &&
                     marked_names(word).empty())
-                    remember_secret(name, word.substr(name.size() + 1));
+                    declare_secret(name, word.substr(name.size() + 1));
             }
         }
     }

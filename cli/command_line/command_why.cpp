@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <iostream>
 
 #include <cli/options/trial_options.hpp>
 #include <cli/recordings/recording_replay.hpp>
@@ -9,6 +10,7 @@
 #include <cli/why/page.hpp>
 #include <engine/replaying/replaying.hpp>
 #include <engine/wording/outcome_text.hpp>
+#include <partita/text/legible.hpp>
 #include "stored_commands.hpp"
 
 namespace partita::cli {
@@ -50,7 +52,7 @@ int explain(const session& invocation, const why_arguments& args) {
     const bool needs_findings = args.html || format.has_findings || args.connection != 0;
     const diagnosis why = (needs_findings ? diagnose : describe_trial)(trial);
     if (args.html) write_page(*args.html, why);
-    print(format.write(why));
+    std::cout << legible_lines(finished_export(format, why));
     return why.is_deterministic ? code : exit_code::nondeterministic;
 }
 

@@ -21,7 +21,7 @@ void declare_variables(const session& invocation, CLI::App& root) {
             ->add_option_function<std::string>(
                 std::string(variable_flag), refuse,
                 "A variable for the program after --, by default with your value; schedules store "
-                "it, unless you write secret:NAME; may be repeated")
+                "it, except for secret:NAME and names such as API_TOKEN; may be repeated")
             ->option_text("NAME[=VALUE]")
             ->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
     }

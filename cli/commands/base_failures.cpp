@@ -18,10 +18,10 @@
 #include <partita/schedules/codec.hpp>
 #include <partita/schedules/excuses.hpp>
 #include <partita/text/hash.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/own_program.hpp>
 #include <partita/text/program_failure.hpp>
-#include <partita/text/secrets.hpp>
 #include <partita/trials/violation_kinds.hpp>
 #include <partita/workers/isolation.hpp>
 #include "checkout_paths.hpp"
@@ -322,8 +322,8 @@ class base_checkout final : public base_build {
 
     /// What the base prints has marks for secrets, and paths of its own.
     [[nodiscard]] violation comparable(violation problem) const {
-        problem.explanation = masked(problem.explanation);
-        if (problem.identity) problem.identity->text = masked(problem.identity->text);
+        problem.explanation = masked_prose(problem.explanation);
+        if (problem.identity) problem.identity->text = masked_identity(problem.identity->text);
         return without_directories(std::move(problem), paths_);
     }
 

@@ -254,8 +254,8 @@ int print_results(const session& invocation, const campaign_report& report,
     print(args.json ? json_of(invocation, report)
                     : progress_in_words(report.all) + news_in_words(invocation, report));
     if (args.junit)
-        write_result(*args.junit,
-                     junit_report(test_cases_of(invocation, report), "partita campaign"));
+        write_file(*args.junit,
+                   junit_report(test_cases_of(invocation, report), "partita campaign"));
     if (args.html) write_first_page(invocation, report, args);
     return exit_code_of(report);
 }

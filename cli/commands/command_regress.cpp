@@ -402,7 +402,7 @@ int regress(const session& invocation, const regress_arguments& args) {
                                                 ? replay_all_in(invocation, args.programs, all)
                                                 : replay_all(invocation, all, args);
     if (args.base) mark_old_failures(invocation, base_options_of(args), all);
-    if (args.junit) write_result(*args.junit, junit_of(invocation, all, skipped, corpus_file));
+    if (args.junit) write_file(*args.junit, junit_of(invocation, all, skipped, corpus_file));
     if (args.json) {
         print_json(reports_of(invocation, all));
     } else {
@@ -479,7 +479,7 @@ std::optional<int> check_change(const session& invocation, search_options& searc
     }
     if (end.verdict != verdict::violated) return std::nullopt;
     if (search.json) print_json(committed_report{end.verdict, reports_of(invocation, all)});
-    if (search.junit) write_result(*search.junit, junit_of(invocation, all, {}, search.corpus));
+    if (search.junit) write_file(*search.junit, junit_of(invocation, all, {}, search.corpus));
     if (const auto first = std::ranges::find(all, exit_code::violated, entry_code);
         search.html && first != all.end()) {
         write_page(*search.html, diagnose(replayed_subject(invocation, first->input, first->replay,

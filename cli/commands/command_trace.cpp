@@ -7,6 +7,7 @@
 #include <engine/replaying/files.hpp>
 #include <engine/replaying/schedule_source.hpp>
 #include <engine/wording/outcome_text.hpp>
+#include <partita/sim/masked_events.hpp>
 #include "commands.hpp"
 
 namespace partita::cli {
@@ -44,7 +45,7 @@ int show_trace(const session& invocation, const trace_arguments& args) {
     } else if (args.lines) {
         for (const traced_event& each : result.trace.events()) {
             const std::string details = events.details_of(each);
-            print(result.trace.line(each) + (details.empty() ? "" : " " + details) + "\n");
+            print(masked_line(result.trace, each) + (details.empty() ? "" : " " + details) + "\n");
         }
     } else {
         table_options options = events.with_details(table_for_output(args.no_color));

@@ -12,6 +12,7 @@
 #include <partita/runtime/progress.hpp>
 #include <partita/text/hash.hpp>
 #include <partita/text/legible.hpp>
+#include <partita/text/masks.hpp>
 
 namespace partita::cli {
 namespace {
@@ -97,20 +98,26 @@ void output_relay::release() {
 }
 
 void output_relay::end_lines() {
-    for (const auto& [origin, bytes] : std::exchange(incomplete_, {})) show(origin, legible(bytes));
+    for (const auto& [origin, bytes] : std::exchange(incomplete_, {})) write(origin, bytes);
     for (sink& each : sinks_) {
         if (std::exchange(each.open_line, std::nullopt)) write_patiently(each.descriptor, "\n");
     }
 }
 
 void output_relay::show(const source& origin, std::string_view bytes) {
-    std::string whole = std::exchange(incomplete_[origin], {}).append(bytes);
-    const std::size_t size = whole.size() - incomplete_character_bytes(whole);
-    incomplete_[origin] = whole.substr(size);
-    whole.resize(size);
+    std::string& pending = incomplete_[origin].append(bytes);
+    std::size_t size = pending.size() - incomplete_character_bytes(pending);
+    // The next write may complete a secret, but no mark stands for more than a line.
+    if (!known_secrets().empty())
+        size = bytes.find('\n') == bytes.npos ? 0 : pending.rfind('\n') + 1;
+    write(origin, std::string_view(pending).substr(0, size));
+    pending.erase(0, size);
+}
+
+void output_relay::write(const source& origin, std::string_view bytes) {
     sink& target = sink_of(origin.second);
     std::string text;
-    for (const char each : legible_lines(whole)) {
+    for (const char each : legible_lines(masked_output(bytes))) {
         if (target.open_line && *target.open_line != origin) {
             text += '\n';
             target.open_line.reset();

@@ -48,12 +48,13 @@ class output_relay {
     };
 
     void show(const source&, std::string_view bytes);
+    void write(const source&, std::string_view bytes);
     void notify(const std::string& line);
     [[nodiscard]] sink& sink_of(output_stream);
 
     options options_;
     std::array<sink, 2> sinks_;                 // by output_stream
-    std::map<source, std::string> incomplete_;  // the first bytes of a character
+    std::map<source, std::string> incomplete_;  // what cannot be shown yet
     std::vector<std::uint64_t> shown_;          // if live: the hash of each piece
     std::size_t position_ = 0;                  // in shown_, of the present attempt
     std::deque<piece> held_;                    // unless live

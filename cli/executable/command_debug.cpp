@@ -25,6 +25,7 @@
 #include <partita/runtime/trial_resources.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/live_trial.hpp>
@@ -188,8 +189,8 @@ class examination {
         }
         if (!args_.shell) return;
         const auto on_line = [](output_stream stream, std::string_view line) {
-            if (stream == output_stream::standard_output) return print(std::string(line) + "\n");
-            complain(legible(line));
+            if (stream == output_stream::standard_output) return print(masked_output(line) + "\n");
+            complain(legible(masked_output(line)));
         };
         machine.run_command({{"/bin/sh", "-c", *args_.shell},
                              on_line,

@@ -90,7 +90,7 @@ int test_suite_with(const session& invocation, suite_arguments args) {
     write_pages(invocation, args, results);
     const suite_report report{invocation, args, results};
     print(args.json ? report.as_json_text() : report.as_text());
-    if (args.junit) write_result(*args.junit, report.as_junit());
+    if (args.junit) write_file(*args.junit, report.as_junit());
     return exit_code_of(report.end);
 }
 

@@ -5,9 +5,8 @@
 #include <string_view>
 
 #include <cli/report/failure.hpp>
-#include <engine/replaying/stored_secrets.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/text/quote.hpp>
-#include <partita/text/secrets.hpp>
 
 namespace partita::cli {
 
@@ -25,8 +24,8 @@ std::string assignment_for(const std::string& argument) {
     const char* const value = name != argument && !is_secret ? argument.c_str() + name.size() + 1
                                                              : std::getenv(name.c_str());
     if (value == nullptr) throw failure("--env " + name + ": the variable is not set");
-    if (is_secret) {
-        warn_of_unmasked({{name, value}});
+    if (is_secret || (name == argument && *value != '\0' && looks_secret(name, value))) {
+        declare_secret(name, value);
         return name + "=" + mark_of(name);
     }
     // A schedule has the command in one line.

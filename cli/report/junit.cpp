@@ -7,6 +7,7 @@
 
 #include <engine/wording/layout.hpp>
 #include <partita/text/legible.hpp>
+#include <partita/text/secrets.hpp>
 
 namespace partita::cli {
 namespace {
@@ -17,17 +18,18 @@ void set(pugi::xml_node element, const char* name, const std::string& value) {
 
 void add_case(pugi::xml_node suite, const junit_case& test) {
     pugi::xml_node element = suite.append_child("testcase");
-    set(element, "name", test.name);
+    set(element, "name", masked(test.name));
     set(element, "classname", test.application);
     set(element, "time", with_decimals(test.seconds, 3));
     const bool failed = test.outcome == junit_case::result::failed;
     if (test.outcome != junit_case::result::passed) {
         pugi::xml_node reason = element.append_child(failed ? "failure" : "skipped");
-        set(reason, "message", test.message);
-        if (failed) reason.text() = legible_lines(test.details).c_str();
+        set(reason, "message", masked(test.message));
+        if (failed) reason.text() = legible_lines(masked(test.details)).c_str();
     }
     const std::string output = (failed ? "" : test.details) + test.output;
-    if (!output.empty()) element.append_child("system-out").text() = legible_lines(output).c_str();
+    if (!output.empty())
+        element.append_child("system-out").text() = legible_lines(masked(output)).c_str();
 }
 
 void set_counts(pugi::xml_node element, const std::vector<junit_case>& all) {

@@ -33,7 +33,7 @@ void declare(declaration& command, crash_test_options& args) {
                  args.check);
     command.words({"--env", "NAME[=VALUE]",
                    "A variable for all three, by default with your value; schedules store it, "
-                   "unless you write secret:NAME; may be repeated"},
+                   "except for secret:NAME and names such as API_TOKEN; may be repeated"},
                   args.variables);
     command.words({"--set", "NAME=VALUE", "A parameter, such as disk=posix; may be repeated"},
                   args.set);

@@ -8,6 +8,7 @@
 #include <cli/options/variables.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/searches/suite_options.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/text/shell_words.hpp>
 
@@ -63,7 +64,8 @@ std::vector<std::string> with_program_target(const session& invocation,
     // As in a shell, assignments precede the program. So every schedule has them, and replays.
     const std::vector<std::string> assignments = take_variables(words);
     command.insert(command.begin(), assignments.begin(), assignments.end());
-    words.insert(words.end(), {"program", "--set", "command=" + shell_line(command)});
+    words.insert(words.end(), {"program", "--set",
+                               "command=" + masked_parameter("command", shell_line(command))});
     return words;
 }
 

@@ -180,8 +180,7 @@ std::vector<junit_case> search_report::test_cases() const {
 
 int search_report::finish(const std::string& command) const {
     store.warn_if_unsaved();
-    if (options.junit)
-        write_result(*options.junit, junit_report(test_cases(), "partita " + command));
+    if (options.junit) write_file(*options.junit, junit_report(test_cases(), "partita " + command));
     if (options.html) write_first_page(*this);
     return exit_code_of(end);
 }

@@ -53,7 +53,7 @@ void declare(declaration& command, suite_options& options) {
                  options.run);
     command.words({"--env", "NAME[=VALUE]",
                    "A variable for the tests, by default with your value; schedules store it, "
-                   "unless you write secret:NAME; may be repeated"},
+                   "except for secret:NAME and names such as API_TOKEN; may be repeated"},
                   options.variables);
     command.words({"--set", "NAME=VALUE", "A parameter of each test's machine; may be repeated"},
                   options.set);

@@ -10,6 +10,7 @@
 #include <engine/wording/outcome_text.hpp>
 #include <partita/checkers/history_codec.hpp>
 #include <partita/text/legible.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/text/utf8.hpp>
 
 namespace partita::cli {
@@ -209,9 +210,12 @@ std::string why_shiviz(const diagnosis& why) {
 
 std::string edn_of(const history_value& value) {
     if (value.list() != nullptr) return "[" + joined_names(*value.list(), edn_of, " ") + "]";
-    if (value.text() == nullptr) return value.nothing() ? "nil" : to_text(value);
+    if (value.nothing()) return "nil";
+    const std::string words = value.text() != nullptr ? *value.text() : to_text(value);
+    const std::string safe = masked_output(words);
+    if (value.text() == nullptr && safe == words) return words;
     // EDN is UTF-8. Replacing other bytes would make different values equal.
-    return json_quoted(is_utf8(*value.text()) ? *value.text() : legible(*value.text()));
+    return json_quoted(is_utf8(safe) ? safe : legible(safe));
 }
 
 /// Converts a command such as `txn r 0 append 1 2`, and its JSON result, to Jepsen's lists.
@@ -294,6 +298,11 @@ std::span<const why_format> why_formats() {
         why_format{"shiviz", "shiviz.log", why_shiviz, false},
         why_format{"edn", "history.edn", why_edn, false}};
     return formats;
+}
+
+std::string finished_export(const why_format& format, const diagnosis& why) {
+    // with_entities() has masked each text of a picture.
+    return format.file.ends_with(".svg") ? format.write(why) : masked(format.write(why));
 }
 
 std::string why_markdown(const diagnosis& why) {

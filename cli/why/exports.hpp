@@ -17,6 +17,8 @@ struct why_format {
 };
 /// The first is plain text.
 [[nodiscard]] std::span<const why_format> why_formats();
+/// The result of `write`, without secrets. To mask it again could damage its syntax.
+[[nodiscard]] std::string finished_export(const why_format&, const diagnosis&);
 
 /// The text with the chain of events as a Mermaid diagram.
 [[nodiscard]] std::string why_markdown(const diagnosis&);

@@ -123,7 +123,7 @@ std::string exports_data(const diagnosis& why) {
         json_object data;
         data.text("name", each.name).text("file", each.file);
         if (why.run.events.size() < 20'000 || each.file.starts_with("history")) {
-            const std::string text = for_script(json_quoted(each.write(why)));
+            const std::string text = for_script(json_quoted(finished_export(each, why)));
             if (text.size() <= limits_of(why).export_bytes) data.raw("text", text);
         }
         all.push_back(data.done());
@@ -207,9 +207,10 @@ void write_page(const std::string& file, const diagnosis& why) {
     data.text("storyHeading", why.story ? why.story->heading : "");
     data.raw("files", as_json(file_pictures(why.disks, why.subject.app.host_names)));
     data.raw("threads", as_json(why.threads));
-    data.raw("runs", runs_data(why)).raw("exports", exports_data(why));
-    write_file(file, joined(why_page_head, "") + for_script(masked(data.done())) +
-                         joined(why_page_tail, ""));
+    data.raw("runs", runs_data(why));
+    std::string json = masked(data.done());
+    json.insert(json.size() - 1, R"(,"exports":)" + exports_data(why));
+    write_file(file, joined(why_page_head, "") + for_script(json) + joined(why_page_tail, ""));
 }
 
 std::string publish_page(const std::string& test, why_subject subject,

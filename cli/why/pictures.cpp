@@ -9,6 +9,7 @@
 #include <engine/wording/layout.hpp>
 #include <engine/wording/outcome_text.hpp>
 #include <partita/text/legible.hpp>
+#include <partita/text/masks.hpp>
 #include <why_page.hpp>
 
 namespace partita::cli {
@@ -273,7 +274,7 @@ class diagram_painter {
 std::string with_entities(std::string_view text, std::string_view prefix) {
     constexpr std::string_view markup = "<>&\"'`#;%$*[]\\~";
     std::string safe;
-    for (const char byte : text) {
+    for (const char byte : masked(text)) {
         const bool is_plain = markup.find(byte) == markup.npos;
         safe += is_plain ? std::string{byte} : std::string(prefix) + std::to_string(byte) + ";";
     }
@@ -291,8 +292,9 @@ std::string history_svg(const diagnosis& why) {
     const client_history& operations = why.run.operations;
     const auto response_text = [&](std::size_t index) {
         const client_operation& call = operations[index];
-        return legible(call.command.empty() ? to_text(call).substr(request_text(call).size() + 3)
-                                            : to_text(why.result.history[index].response));
+        return legible(masked_output(call.command.empty()
+                                         ? to_text(call).substr(request_text(call).size() + 3)
+                                         : to_text(why.result.history[index].response)));
     };
     history_marks marks = marks_of(why);
     const std::set<std::size_t> drawn = drawn_operations(marks, operations.size());
@@ -323,8 +325,9 @@ std::string history_svg(const diagnosis& why) {
                                                        : "bar open",
                  start, {x[client.responded], start.y});
         const std::size_t bytes = (x[client.responded] - start.x) / 8 + 1;
-        svg.text("named", {start.x + 6, start.y - 8},
-                 clipped(marks.prefixes[each] + legible(request_text(client)), bytes));
+        svg.text(
+            "named", {start.x + 6, start.y - 8},
+            clipped(marks.prefixes[each] + legible(masked_output(request_text(client))), bytes));
         svg.text("", {start.x + 6, start.y + 9}, clipped(response_text(each), bytes));
         centres[each] = {start.x + 90, start.y};
     }

@@ -5,6 +5,7 @@
 #include <engine/explaining/disks/call_text.hpp>
 #include <engine/explaining/disks/range_set.hpp>
 #include <partita/text/legible.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/text/number.hpp>
 
 namespace partita::engine {
@@ -23,7 +24,7 @@ void describe_disk_events(timeline& run, const trace& log, const disk_story& sto
         const disk_call* const call = events.call_of(operation);
         if (call == nullptr) continue;
         const std::string& node = run.columns[event.column].name;
-        const std::string label = legible(call->label);
+        const std::string label = legible(masked_label(call->label));
         const bool is_kept = call->event != operation.id.value;
         if (!is_fault) {
             if (const std::string details = events.details_of(each); !details.empty())
@@ -34,7 +35,7 @@ void describe_disk_events(timeline& run, const trace& log, const disk_story& sto
             }
         } else if (call->action == file_action::rest) {
             event.clause =
-                "a fault of " + legible(call->path) + " on " + node + " " + fault_text(*call);
+                "a fault of " + path_text(call->path) + " on " + node + " " + fault_text(*call);
         } else if (!is_kept && call->fault != call_fault::none) {
             event.clause = label + " of " + node + " " + fault_text(*call);
         } else if (const auto missing = missing_bytes.find(call->event);

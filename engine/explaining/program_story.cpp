@@ -15,6 +15,7 @@
 #include <partita/sim/event_groups.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/causes.hpp>
 #include <partita/trials/host_names.hpp>
@@ -353,8 +354,9 @@ std::vector<std::string> unsynced_paragraphs(const outcome& result, const name_m
     constexpr std::size_t files_max = 4;
     std::map<std::pair<time_point, std::string>, std::vector<std::string>> by_crash;
     for (const unsynced_file& each : result.unsynced) {
-        std::string name = legible(each.file);
+        std::string name = each.file;
         std::ranges::replace(name, ':', '/');
+        name = legible(masked_output(name));
         std::string text =
             each.bytes != 0
                 ? counted(each.bytes, "byte") + " of " + name + (each.bytes == 1 ? " was" : " were")

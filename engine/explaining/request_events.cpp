@@ -9,6 +9,7 @@
 #include <partita/runtime/packet_types.hpp>
 #include <partita/sim/event_groups.hpp>
 #include <partita/text/legible.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/trials/causes.hpp>
 #include <partita/trials/requests.hpp>
 
@@ -49,7 +50,7 @@ class request_describer {
                                      ? shown_.emplace(packet.kind, key_of(packet, part)).second
                                      : is_stream && !part.is_repeat && !part.text.empty();
             if (!is_news || !event.request.empty()) continue;
-            event.request = part.name;
+            event.request = masked_output(part.name);
             event.is_reply = part.is_reply;
         }
         event.minor = event.request.empty();

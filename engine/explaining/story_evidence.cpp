@@ -4,6 +4,7 @@
 #include <map>
 
 #include <engine/explaining/request_events.hpp>
+#include <partita/text/masks.hpp>
 
 namespace partita::engine {
 
@@ -28,7 +29,7 @@ std::vector<std::size_t> quoted_writes(const timeline& run, const outcome& resul
         if (is_request(each) && !each.is_reply) has_request[each.column] = true;
         const std::string file = written_file(result.trace, each);
         if (file.empty() ||
-            result.violation.value().explanation.find("the file `" + file + "`") ==
+            result.violation.value().explanation.find(masked_prose("the file `" + file + "`")) ==
                 std::string::npos ||
             !std::exchange(has_request[each.column], false))
             continue;
@@ -45,7 +46,7 @@ std::vector<std::size_t> quoted_events(const timeline& run, const outcome& resul
     std::vector<std::size_t> events = quoted_writes(run, result);
     for (std::size_t index = 0; index < run.operations.size(); ++index) {
         const std::string mark = "` (line " + std::to_string(run.operations[index].line) + ")";
-        if (result.violation->explanation.find(mark) == std::string::npos) continue;
+        if (result.violation->explanation.find(masked_prose(mark)) == std::string::npos) continue;
         events.insert(events.end(),
                       {run.operation_ends[index].invocation, run.operation_ends[index].response});
     }

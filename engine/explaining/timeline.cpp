@@ -10,8 +10,10 @@
 #include <partita/faults/fault_row.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/sim/event_groups.hpp>
+#include <partita/sim/masked_events.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/trials/account.hpp>
 #include <partita/trials/clients.hpp>
 #include <partita/trials/printed_history.hpp>
@@ -301,7 +303,7 @@ bool add_printed_operations(timeline& run, const trace& log) {
             timeline_event& event = run[event_of(line)];
             event.text =
                 run.columns[event.column].name + verb + " (line " + std::to_string(line) + "):";
-            event.content = legible(text);
+            event.content = legible(masked_output(text));
             event.clause.clear();
         };
         label(each.line, " calls", request_text(each));
@@ -329,8 +331,8 @@ void add_lines(timeline& run, const outcome& result, std::map<node_id, std::size
                               ? note_in<history_line>(result.trace, events[each.events_before])
                               : std::nullopt;
         if (!has_history || !note || note->line != each.text)
-            run.lines.push_back(
-                {each.events_before, each.at, columns[each.node], legible(each.text)});
+            run.lines.push_back({each.events_before, each.at, columns[each.node],
+                                 legible(masked_output(each.text))});
     }
 }
 
@@ -370,17 +372,17 @@ timeline timeline_of(const application& app, const schedule& input, const outcom
                               .at = each.at,
                               .cause = each.cause.value < each.id.value ? each.cause.value : 0,
                               .column = columns[is_lost ? each.destination.node : each.node],
-                              .text = legible(text_of(app, each, std::string(log.text(each)))),
-                              .content = legible(log.message_text(each)),
+                              .text = legible(text_of(app, each, masked_words(log, each))),
+                              .content = legible(masked_message(log, each)),
                               .fault = is_disturbance(each.kind)});
         timeline_event& event = run.events.back();
         if (each.kind == fault) event.reason = log.reason(each);
         // The text of a disk event is its label, which begins with the verb.
         if (each.kind == disk) event.reason = log.text(each).substr(0, log.text(each).find(' '));
         if (columns.contains(each.subject)) event.subject = columns[each.subject];
-        event.clause = legible(
-            each.kind == note ? note_text(app.told, log, each, app.host_names)
-                              : clause_of(app, each, std::string(log.text(each)), event.content));
+        event.clause = legible(each.kind == note
+                                   ? note_text(app.told, log, each, app.host_names)
+                                   : clause_of(app, each, masked_words(log, each), event.content));
         if (each.kind == note && !event.clause.empty()) event.text = event.clause + ":";
         if (each.kind == fault && detail::system_of(app).wording.describes_processes)
             describe_program_fault(run, event);

@@ -14,6 +14,7 @@
 #include <engine/wording/failure.hpp>
 #include <engine/wording/outcome_text.hpp>
 #include <partita/schedules/excuses.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/trials/system_kind.hpp>
 #include <partita/trials/violation_kinds.hpp>
 #include <partita/workers/interruptions.hpp>
@@ -130,8 +131,9 @@ std::optional<nondeterminism> find_nondeterminism(const application& app, const 
 
 std::string in_words(const nondeterminism& leak) {
     return "nondeterministic: two runs of one schedule differ, first at event " +
-           std::to_string(leak.where.event) + "\n  one: " + leak.where.first +
-           "\n  other: " + leak.where.second + "\nin the schedule\n" + indented(leak.schedule);
+           std::to_string(leak.where.event) + "\n  one: " + masked_quotes(leak.where.first) +
+           "\n  other: " + masked_quotes(leak.where.second) + "\nin the schedule\n" +
+           indented(leak.schedule);
 }
 
 struct divergence_report : divergence {
@@ -140,7 +142,9 @@ struct divergence_report : divergence {
 PARTITA_PARTIAL_MESSAGE(divergence_report, event, first, second, schedule)
 
 std::string to_json(const nondeterminism& leak) {
-    return as_json(divergence_report{leak.where, leak.schedule});
+    return as_json(divergence_report{
+        {leak.where.event, masked_quotes(leak.where.first), masked_quotes(leak.where.second)},
+        leak.schedule});
 }
 
 }  // namespace partita::engine

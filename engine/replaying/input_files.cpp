@@ -21,6 +21,7 @@
 #include <partita/runtime/payload.hpp>
 #include <partita/text/hash.hpp>
 #include <partita/text/list.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/system_kind.hpp>
@@ -36,8 +37,10 @@ bool is_regular_input(const std::string& path, const struct stat& status) {
 }
 
 /// Follows links. Times and owners differ between copies of a project, so they are left out.
-std::string digest_of_file(const std::filesystem::path& path) {
+std::string digest_of_file(const std::filesystem::path& path, bool masks_secrets = true) {
     constexpr std::size_t block_bytes = 1 << 20;
+    // The digest of a small file would confirm a guess of the password in it.
+    constexpr off_t masked_bytes_max = 16 << 10;
     struct stat status {};
     if (::stat(path.c_str(), &status) != 0) return "missing";
     std::error_code no_link;
@@ -48,7 +51,13 @@ std::string digest_of_file(const std::filesystem::path& path) {
     std::uint64_t digest = status.st_mode & S_IXUSR;
     std::string block(std::min(block_bytes, static_cast<std::size_t>(status.st_size) + 1), '\0');
     while (file.read(block.data(), std::ssize(block)).gcount() != 0) {
-        const std::span bytes(block.data(), static_cast<std::size_t>(file.gcount()));
+        std::string_view text(block.data(), static_cast<std::size_t>(file.gcount()));
+        std::string safe;
+        if (masks_secrets && status.st_size <= masked_bytes_max) {
+            safe = masked_output(text);
+            text = safe;
+        }
+        const std::span bytes(text.data(), text.size());
         digest = mix_bits(digest ^ partita::digest_of(std::as_bytes(bytes)));
     }
     return to_hex(digest);
@@ -200,7 +209,10 @@ std::optional<std::string> changed_input(const input_files& files,
                                          const std::filesystem::path& directory) {
     for (const auto& [path, digest] : files) {
         const bool is_image = digest.starts_with("sha256:");
-        if (!is_image && digest_of_file(directory / path) != digest) return path;
+        if (is_image || digest_of_file(directory / path) == digest) continue;
+        // It may have been stored by a process that knew no secret in this file.
+        if (known_secrets().empty() || digest_of_file(directory / path, false) != digest)
+            return path;
     }
     return std::nullopt;
 }

@@ -1,12 +1,13 @@
 #include <engine/replaying/stored_secrets.hpp>
 
+#include <map>
 #include <set>
 #include <sstream>
 
 #include <engine/replaying/stored_inputs.hpp>
 #include <engine/wording/failure.hpp>
 #include <partita/text/list.hpp>
-#include <partita/text/secrets.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/text/shell_words.hpp>
 
 namespace partita::engine {
@@ -14,6 +15,7 @@ namespace {
 
 /// Each line of this input is `NAME DIGEST`.
 constexpr const char* secrets_input = "secrets";
+constexpr const char* no_digest = "-";
 
 /// Those of the application's file, and the variables that the text has marks for.
 secret_values secrets_for(const application& app, const std::string& text) {
@@ -37,11 +39,31 @@ schedule with_changed_texts(const schedule& input, const auto& change,
     return changed;
 }
 
-void change_texts(violation& problem, const auto& change) {
-    problem.explanation = change(problem.explanation);
+void change_identity(violation& problem, const auto& change) {
     if (!problem.identity) return;
     problem.identity->text = change(problem.identity->text);
     problem.identity->statements = change(problem.identity->statements);
+}
+
+std::map<std::string, std::string> stored_digests(const counterexample& finding) {
+    std::map<std::string, std::string> digests;
+    std::istringstream words(stored_input(finding, secrets_input));
+    for (std::string name, digest; words >> name >> digest;) digests[name] = digest;
+    return digests;
+}
+
+/// Keeps the digests that it has, which are those of the trial, but shortens those of 0.5 and 0.6.
+void store_digests(const std::vector<std::string>& names, const secret_values& values,
+                   counterexample& finding) {
+    std::map<std::string, std::string> digests = stored_digests(finding);
+    for (const std::string& name : names) {
+        if (!values.contains(name)) continue;
+        const std::string present = digest_of_secret(name, values.at(name));
+        std::string& digest = digests.try_emplace(name, present).first->second;
+        digest = is_guessable(values.at(name)) ? no_digest : digest.substr(0, present.size());
+    }
+    const auto line_of = [](const auto& it) { return it.first + " " + it.second; };
+    if (!digests.empty()) finding.inputs[secrets_input] = joined_names(digests, line_of, "\n");
 }
 
 }  // namespace
@@ -63,16 +85,12 @@ counterexample without_secrets(const application& app, const counterexample& fin
     const secret_values values = secrets_for(app, description);
     const auto mask = [](const std::string& it) { return masked(it); };
     counterexample entry = finding;
-    change_texts(entry.violation, mask);
+    entry.violation.explanation = masked_prose(entry.violation.explanation);
+    change_identity(entry.violation, masked_identity);
     for (auto& [name, text] : entry.inputs) {
         if (name != app.file_parameter && name != secrets_input) text = mask(text);
     }
-    std::vector<std::string> digests;
-    for (const std::string& name : marked_names(description)) {
-        if (values.contains(name))
-            digests.push_back(name + " " + digest_of_secret(name, values.at(name)));
-    }
-    if (!digests.empty()) entry.inputs.try_emplace(secrets_input, joined(digests, "\n"));
+    store_digests(marked_names(description), values, entry);
     // The file must be found before its secrets are known.
     return with_schedule(entry, with_changed_texts(finding.schedule, mask, {app.file_parameter}));
 }
@@ -96,13 +114,15 @@ void restore_secrets(const application& app, stored_schedule& read) {
     // These keep their marks until a program starts.
     read.schedule = with_changed_texts(read.schedule, unmask, {"command", "env"});
     if (!read.finding) return;
-    change_texts(read.finding->violation, unmask);
+    violation& problem = read.finding->violation;
+    problem.explanation = masked_prose(unmask(problem.explanation));
+    change_identity(problem, unmask);
     for (auto& [name, text] : read.finding->inputs) {
         if (name != app.file_parameter) text = unmask(text);
     }
-    std::istringstream digests(stored_input(*read.finding, secrets_input));
-    for (std::string name, digest; digests >> name >> digest;) {
-        if (values.contains(name) && digest_of_secret(name, values.at(name)) != digest)
+    for (const auto& [name, digest] : stored_digests(*read.finding)) {
+        if (values.contains(name) && digest != no_digest &&
+            !digest.starts_with(digest_of_secret(name, values.at(name))))
             read.notices.push_back("the value of " + name +
                                    " is not as it was when the counterexample was stored");
     }
@@ -110,12 +130,15 @@ void restore_secrets(const application& app, stored_schedule& read) {
 
 bool is_same_description(const application_file& file, const std::string& stored) {
     if (stored == file.text || file.secrets.empty()) return stored == file.text;
-    auto lines = shell_words(file.text, file.path);
-    if (!lines) return false;
-    for (word_line& line : *lines) {
-        for (std::string& word : line.words) word = unmasked(word, file.secrets);
-    }
-    return lines == shell_words(stored, file.path).value_or(std::vector<word_line>{});
+    const auto unmasked_lines = [&](const std::string& text) {
+        auto lines = shell_words(text, file.path).value_or(std::vector<word_line>{});
+        for (word_line& line : lines) {
+            for (std::string& word : line.words) word = unmasked(word, file.secrets);
+        }
+        return lines;
+    };
+    const std::vector<word_line> lines = unmasked_lines(file.text);
+    return !lines.empty() && lines == unmasked_lines(stored);
 }
 
 }  // namespace partita::engine

@@ -1,6 +1,8 @@
 #include <engine/wording/json_report.hpp>
 
 #include <engine/wording/trace_json.hpp>
+#include <partita/sim/masked_events.hpp>
+#include <partita/text/masks.hpp>
 
 namespace partita::engine {
 
@@ -9,7 +11,7 @@ namespace {
 struct operation_report {
     const operation& entry;
     std::string command = to_text(entry.command);
-    std::string response = to_text(entry.response);
+    std::string response = masked_output(to_text(entry.response));
     time_point invoked_ns = entry.invoked;
     time_point responded_ns = entry.responded;
 };
@@ -19,7 +21,7 @@ struct message_report {
     const traced_event& event;
     const trace& log;
     std::string_view type = event.type->name;
-    std::string message = log.message_text(event);
+    std::string message = masked_message(log, event);
     node_id source = event.source.node;
     node_id destination = event.destination.node;
     std::optional<std::string_view> channel =
@@ -38,7 +40,7 @@ struct event_report {
     std::uint64_t cause = event.cause.value;
     flattened<message_report> message{
         report_on<message_report>(event.type != nullptr ? &event : nullptr, log)};
-    std::optional<std::string_view> text = only_if(event.text_size != 0, log.text(event));
+    std::optional<std::string> text = only_if(event.text_size != 0, masked_words(log, event));
     std::optional<std::string_view> reason = only_if(!log.reason(event).empty(), log.reason(event));
 };
 PARTITA_PARTIAL_MESSAGE(event_report, id, at_ns, node, kind, cause, message, text, reason)

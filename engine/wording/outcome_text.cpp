@@ -17,7 +17,9 @@
 #include <partita/schedules/excuse_rules.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/text/number.hpp>
+#include <partita/trials/host_names.hpp>
 #include <partita/trials/requests.hpp>
 #include <partita/trials/violation_kinds.hpp>
 
@@ -114,7 +116,7 @@ std::string format_operation(const application& app, const operation& one) {
     if (definition != nullptr && definition->effect == command_effect::launch &&
         one.response.kind == response_kind::ok)
         return to_text(one.command) + "  (" + format_ms(one.invoked.time_since_epoch()) + ")\n";
-    return to_text(one.command) + " : " + to_text(one.response) + "  (" +
+    return to_text(one.command) + " : " + masked_output(to_text(one.response)) + "  (" +
            format_ms(one.invoked.time_since_epoch()) + " to " +
            format_ms(one.responded.time_since_epoch()) + ")\n";
 }
@@ -226,11 +228,13 @@ std::vector<excuse_report> excuse_reports(const excuse_counts& counts) {
     std::vector<excuse_report> reports;
     for (const excused_trials& each : counts.entries) {
         if (is_skipped_check(each.id)) continue;
+        std::vector<std::string> messages = each.subjects;
+        for (std::string& message : messages) message = masked_output(message);
         reports.push_back({.name = to_text(each.id),
                            .sentence = sentence_of(each),
                            .trials = each.trials,
                            .option = option_of(each),
-                           .messages = only_if(each.id == excuse::test_failure, each.subjects)});
+                           .messages = only_if(each.id == excuse::test_failure, messages)});
     }
     return reports;
 }
@@ -288,7 +292,7 @@ std::string format_trial(const application& app, const outcome& result, const sc
 
 std::string indented(const schedule& input) {
     std::string text = "    ";
-    for (const char character : to_text(input)) {
+    for (const char character : to_text(with_host_names({}, input))) {
         text += character;
         if (character == '\n') text += "    ";
     }
@@ -330,7 +334,8 @@ std::string fault_text(const application& app, std::string_view text) {
 std::vector<std::string> unmet_deviations(const outcome& result, const schedule& input) {
     std::vector<std::string> lines;
     for (std::size_t index = 0; index < result.met.size(); ++index) {
-        if (!result.met[index]) lines.push_back(to_text(input.deviations.at(index)));
+        if (!result.met[index])
+            lines.push_back(to_text(with_host_names({}, input.deviations.at(index))));
     }
     return lines;
 }
@@ -403,7 +408,7 @@ std::string table_of(const application& application, const schedule& input, cons
                 const auto format =
                     std::ranges::find(application.told, event.type->hash, &told_note::type);
                 if (format == application.told.end()) return std::nullopt;
-                return legible(format->in_words(result.trace.payload(event)));
+                return legible(masked_prose(format->in_words(result.trace.payload(event))));
             }
             return event.type->name == "tcp_reset" ? packet_text(event, {}) : "";
         };
@@ -423,9 +428,10 @@ std::string packet_text(const traced_event& packet, std::span<const request_part
                                                   : type);
     }
     const auto text_of = [](const request_part& it) {
+        const std::string name = masked_output(it.name);
         const std::string text =
-            it.begins || it.ends ? it.text : "more of " + it.name + ": " + it.text;
-        return text.empty() ? it.name : text;
+            (it.begins || it.ends ? "" : "more of " + name + ": ") + masked_output(it.text);
+        return text.empty() ? name : text;
     };
     return legible(
         joined_names(parts.first(std::min(parts.size(), parts_max)), text_of, " | ") +

@@ -11,6 +11,7 @@
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/kind.hpp>
 #include <partita/text/list.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/text/shell_words.hpp>
 #include <partita/trials/test_parameters.hpp>
 #include <partita/trials/violation_kinds.hpp>
@@ -149,7 +150,7 @@ std::string reason_of(const test_failure& found) {
             !each.message.empty() || !each.assertion.empty() || !each.type.empty();
         if (has_more && is_own(each)) each.test.clear();
     }
-    return errors_text(errors);
+    return masked_output(errors_text(errors));
 }
 
 std::string condition_of(const test_failure& found) {

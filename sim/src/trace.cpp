@@ -5,6 +5,8 @@
 #include <cstring>
 
 #include <partita/sim/event_groups.hpp>
+#include <partita/sim/masked_events.hpp>
+#include <partita/text/masks.hpp>
 
 namespace partita {
 namespace {
@@ -59,6 +61,19 @@ std::string time_text(time_point time) {
                   static_cast<long long>(total / 1'000'000),
                   static_cast<long long>(total % 1'000'000));
     return buffer;
+}
+
+std::string line_of_event(const traced_event& event, const std::string& message,
+                          std::string_view words) {
+    std::string out = "#" + std::to_string(event.id.value) + " " + time_text(event.at) + " " +
+                      event.node.name() + " " + std::string(to_text(event.kind));
+    if (event.source.valid() && event.kind != event_kind::note) {
+        out += " " + event.source.node.name() + " -> " + event.destination.node.name();
+    }
+    if (event.type != nullptr || event.source.valid()) out += " " + message;
+    if (event.ordinal != 0) out += " #" + std::to_string(event.ordinal);
+    if (!words.empty()) out += " (" + std::string(words) + ")";
+    return out;
 }
 
 }  // namespace
@@ -163,15 +178,22 @@ std::string trace::message_text(const traced_event& event) const {
 }
 
 std::string trace::line(const traced_event& event) const {
-    std::string out = "#" + std::to_string(event.id.value) + " " + time_text(event.at) + " " +
-                      event.node.name() + " " + std::string(to_text(event.kind));
-    if (event.source.valid() && event.kind != event_kind::note) {
-        out += " " + event.source.node.name() + " -> " + event.destination.node.name();
-    }
-    if (event.type != nullptr || event.source.valid()) out += " " + message_text(event);
-    if (event.ordinal != 0) out += " #" + std::to_string(event.ordinal);
-    if (event.text_size != 0) out += " (" + std::string(text(event)) + ")";
-    return out;
+    return line_of_event(event, message_text(event), text(event));
+}
+
+std::string masked_words(const trace& log, const traced_event& event) {
+    using enum event_kind;
+    const std::string_view words = log.text(event);
+    if (event.kind == disk) return masked_label(words);
+    return is_one_of(event.kind, respond, failure) ? masked_prose(words) : std::string(words);
+}
+
+std::string masked_message(const trace& log, const traced_event& event) {
+    return masked_quotes(log.message_text(event));
+}
+
+std::string masked_line(const trace& log, const traced_event& event) {
+    return line_of_event(event, masked_message(log, event), masked_words(log, event));
 }
 
 std::optional<divergence> first_divergence(const trace& one, const trace& other) {

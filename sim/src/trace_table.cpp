@@ -7,6 +7,7 @@
 #include <utility>
 
 #include <partita/sim/event_groups.hpp>
+#include <partita/sim/masked_events.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
@@ -216,10 +217,10 @@ class row_maker {
     }
     [[nodiscard]] std::string message_of(const traced_event& event) const {
         if (auto text = options_.describe ? options_.describe(event) : std::nullopt) return *text;
-        return legible(trace_.message_text(event));
+        return legible(masked_message(trace_, event));
     }
     [[nodiscard]] std::string words_of(const traced_event& event) const {
-        return legible(trace_.text(event));
+        return legible(masked_words(trace_, event));
     }
     [[nodiscard]] std::string with_words(const std::string& text, const traced_event& event) const {
         return event.text_size == 0 ? text : text + " " + words_of(event);

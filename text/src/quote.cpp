@@ -4,6 +4,7 @@
 
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/utf8.hpp>
 
@@ -83,6 +84,8 @@ std::string in_quotes(std::string_view word) {
 }
 
 std::string shown(std::string_view word) {
+    const std::string safe = masked_output(word);
+    word = safe;
     if (word.size() <= shown_bytes_max) return in_quotes(word);
     // Cutting inside a character would show its first bytes as escapes.
     std::size_t end = 0;

@@ -43,9 +43,11 @@ std::string read_text(const disk_call& call, const std::string& path) {
 
 }  // namespace
 
+std::string path_text(std::string_view path) { return legible(masked_output(path)); }
+
 std::string action_text(const disk_call& call) {
     using enum file_action;
-    const std::string path = call.path == "." ? "the working directory" : legible(call.path);
+    const std::string path = call.path == "." ? "the working directory" : path_text(call.path);
     const auto which = [&](const std::string& verb) {
         return call.durable_bytes == 0
                    ? ""
@@ -55,7 +57,7 @@ std::string action_text(const disk_call& call) {
     switch (call.action) {
         case create: return "creates " + path;
         case link: return "links a file as " + path;
-        case rename: return "renames " + path + " to " + legible(call.new_path) + which("replaces");
+        case rename: return "renames " + path + " to " + path_text(call.new_path) + which("replaces");
         case remove: return "removes " + path + which("has");
         case write: return write_text(call, path);
         case punch: return "erases " + range_text(call.range) + " of " + path + which("discards");
@@ -143,7 +145,7 @@ std::string disk_events::details_of(const traced_event& event) const {
     if (call == nullptr) return "";
     std::string text;
     if (call->action == write || call->action == punch) text = " " + range_text(call->range);
-    if (call->action == rename) text = " to " + legible(call->new_path);
+    if (call->action == rename) text = " to " + path_text(call->new_path);
     if (call->action == resize)
         text = " to " + counted(call->truncates() ? call->range.begin : call->range.end, "byte");
     text += function_text(*log_, *call);
@@ -160,7 +162,7 @@ table_options disk_events::with_details(table_options options) const {
     options.describe = [this](const traced_event& event) -> std::optional<std::string> {
         const std::string details = details_of(event);
         if (details.empty()) return std::nullopt;
-        return legible(trace_.text(event)) + " (" + details + ")";
+        return legible(masked_label(trace_.text(event))) + " (" + details + ")";
     };
     return options;
 }

@@ -11,9 +11,13 @@
 #include <partita/runtime/file_log.hpp>
 #include <partita/sim/trace.hpp>
 #include <partita/sim/trace_table.hpp>
+#include <partita/text/masks.hpp>
 
 /// The calls of a file_log in words and in JSON. All texts but those of JSON are legible().
 namespace partita::engine {
+
+/// A program has chosen the name, so it may have a secret.
+[[nodiscard]] std::string path_text(std::string_view path);
 
 /// `overwrites 512 durable bytes of db at offset 4096`.
 [[nodiscard]] std::string action_text(const disk_call&);
@@ -29,8 +33,9 @@ namespace partita::engine {
 struct disk_call_report {
     const disk_call& call;
     const file_log& log;
-    std::string path = call.path;
-    std::optional<std::string> new_path = only_if(!call.new_path.empty(), call.new_path);
+    std::string path = masked_output(call.path);
+    std::optional<std::string> new_path =
+        only_if(!call.new_path.empty(), masked_output(call.new_path));
     bool has_range = !call.changes_name() && call.action != file_action::sync &&
                      call.action != file_action::look_up && call.action != file_action::list;
     std::optional<std::uint64_t> offset = only_if(has_range, call.range.begin);

@@ -111,7 +111,7 @@ class story_writer {
         std::string text = "At " + event_text(change.event) + ", ";
         if (change.action == file_action::rest) {
             text += "while " + subject_text(change, hosts_) + " has no power, a fault of " +
-                    legible(change.path) + " " + fault_text(change) + ".";
+                    path_text(change.path) + " " + fault_text(change) + ".";
         } else {
             text += sentence(change) + " " + later_name(incident, principal) +
                     effect(incident, damage, principal);
@@ -153,7 +153,7 @@ class story_writer {
         const std::size_t count = std::min(all.size(), findings_max);
         const auto place_of = [&](const missing_sync& it) {
             const disk_call& change = log_.calls[it.after];
-            const std::string path = legible(synced_path(change));
+            const std::string path = path_text(synced_path(change));
             return (!change.changes_name() ? path
                     : path == "."          ? "the working directory"
                                            : "the directory " + path) +
@@ -206,7 +206,7 @@ class story_writer {
             const disk_call& call = log_.calls[*it];
             if (const std::string* const name = name_given_by(call);
                 name != nullptr && call.file == change.file)
-                return "The file gets the name " + legible(*name) + " at " +
+                return "The file gets the name " + path_text(*name) + " at " +
                        event_text(call.event) + ". ";
         }
         return "";
@@ -231,7 +231,7 @@ class story_writer {
                                         const disk_damage& damage) const {
         constexpr std::array nouns{"creation", "link", "renaming", "removal"};
         const disk_call& change = log_.calls[damage.calls.back()];
-        const std::string path = legible(change.path);
+        const std::string path = path_text(change.path);
         if (change.changes_name())
             return std::string("the ") + nouns.at(static_cast<std::size_t>(change.action)) +
                    " of " + path;

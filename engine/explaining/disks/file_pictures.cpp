@@ -84,7 +84,8 @@ file_picture picture_of(const disk_story& story, damage_index first, const name_
         if (story[each].reader) findings.insert(*story[each].reader);
     }
     const std::set<std::size_t> calls = drawn_calls(log, incident, change.file, findings);
-    file_picture picture{legible(change.path + " on " + host_name(hosts, incident.node))};
+    file_picture picture{path_text(change.path) + " on " +
+                         legible(host_name(hosts, incident.node))};
     if (const std::uint64_t size = log.calls[*calls.begin()].old_size; size != 0)
         picture.rows.push_back(
             {.text = "the file before these calls", .spans = {{"old", 0, size}}});

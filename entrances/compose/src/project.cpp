@@ -269,7 +269,8 @@ translation translate_project(project whole) {
 }  // namespace
 
 std::string project::hidden(const std::string& word, bool keeps_syntax) const {
-    return word_masks.masked(masks.masked(word, keeps_syntax), keeps_syntax);
+    const masked_text kind = keeps_syntax ? masked_text::line : masked_text::word;
+    return word_masks.masked(masks.masked(word, kind), kind);
 }
 
 void project::report(treatment kind, const std::string& key, const std::string& reason,

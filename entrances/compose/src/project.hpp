@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <partita/compose/compose.hpp>
+#include <partita/text/masks.hpp>
 
 #include "values.hpp"
 
@@ -34,9 +35,9 @@ struct project {
     std::map<std::string, service> services{};
     translation result{};
     /// Of its own secrets, so that its text does not depend on other projects.
-    secret_masks masks{};
+    mask_set masks{};
     /// Of the variables that `masks` cannot hide. Their marks do no harm in a description.
-    secret_masks word_masks{};
+    mask_set word_masks{};
 
     /// The word for a line, with marks in place of secrets.
     [[nodiscard]] std::string hidden(const std::string& word, bool keeps_syntax = false) const;

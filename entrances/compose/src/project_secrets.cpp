@@ -4,9 +4,9 @@
 #include <cctype>
 #include <fstream>
 #include <iterator>
+#include <set>
 
-#include <partita/text/encoding.hpp>
-#include <partita/text/list.hpp>
+#include <partita/text/masks.hpp>
 
 namespace partita::compose {
 namespace {
@@ -27,22 +27,12 @@ bool is_written_in(std::string_view source, std::string_view name, std::string_v
     return false;
 }
 
-/// JSON does not show where a value has come from, so only its name or its form can tell.
-bool looks_secret(std::string_view name, std::string_view value) {
-    const std::string lower = lower_case(std::string(name));
-    const std::size_t host = value.find("://");
-    const bool has_password = host != value.npos && value.find('@') != value.npos &&
-                              value.find(':', host + 1) < value.rfind('@');
-    return has_password ||
-           std::ranges::any_of(words_in("pass secret token key credential auth"),
-                               [&](const auto& it) { return lower.find(it) != lower.npos; });
-}
-
 bool is_secret(const project& whole, std::string_view name, const std::string& value) {
     if (value.empty()) return false;
     const auto has_value = [&](const auto& it) { return it.second == value; };
     if (!whole.around.source_text.empty())
         return !is_written_in(whole.around.source_text, name, value);
+    // JSON does not show where a value has come from, so only its name or its form can tell.
     return looks_secret(name, value) || std::ranges::any_of(whole.result.secrets, has_value);
 }
 
@@ -61,7 +51,7 @@ void add_secret(project& whole, std::string name, const std::string& value) {
 
 /// Nothing if the file is too large for a secret, or cannot be read.
 std::optional<std::string> content_of_secret(const fs::path& file) {
-    constexpr std::uintmax_t bytes_max = 64 << 10;
+    constexpr std::uintmax_t bytes_max = 1 << 20;
     std::error_code error;
     if (!fs::is_regular_file(file, error) || fs::file_size(file, error) > bytes_max)
         return std::nullopt;
@@ -72,20 +62,26 @@ std::optional<std::string> content_of_secret(const fs::path& file) {
     return content;
 }
 
-void add_granted_secrets(project& whole) {
+/// Returns the values of `secrets`, which the user has marked as such, unlike those of `configs`.
+std::set<std::string> add_granted_secrets(project& whole) {
+    std::set<std::string> declared;
     for (const std::string key : {"secrets", "configs"}) {
         for (const auto& [name, definition] : members_of(member(whole.root, key))) {
             const std::string variable = text_at(definition, "environment");
             if (!variable.empty() && whole.around.variable) {
-                if (const auto value = whole.around.variable(variable))
-                    add_secret(whole, variable, *value);
+                const auto value = whole.around.variable(variable);
+                if (value) add_secret(whole, variable, *value);
+                if (value && key == "secrets") declared.insert(*value);
             }
             if (key != "secrets" || !member(definition, "file")) continue;
             if (const auto content =
-                    content_of_secret(whole.around.directory / text_at(definition, "file")))
+                    content_of_secret(whole.around.directory / text_at(definition, "file"))) {
                 add_secret(whole, std::string(name), *content);
+                declared.insert(*content);
+            }
         }
     }
+    return declared;
 }
 
 /// A value that is just that of another variable keeps the name of that.
@@ -104,10 +100,9 @@ void add_assignments(project& whole, const std::optional<json_reader>& assignmen
 }
 
 /// Schedules and commands need these words as they are.
-std::string ordinary_text_of(const project& whole) {
+std::string names_of(const project& whole) {
     std::error_code ignored;
-    std::string text = whole.around.source_text + "\n" + whole.around.directory.string() + "\n" +
-                       fs::current_path(ignored).string();
+    std::string text = whole.around.directory.string() + "\n" + fs::current_path(ignored).string();
     for (const std::string key : {"services", "volumes"}) {
         for (const auto& [name, keys] : members_of(member(whole.root, key)))
             text.append("\n").append(name);
@@ -119,12 +114,13 @@ std::string ordinary_text_of(const project& whole) {
 
 void collect_secrets(project& whole) {
     for (const auto& [name, value] : whole.around.variables) add_secret(whole, name, value);
-    add_granted_secrets(whole);
+    std::set<std::string> declared = add_granted_secrets(whole);
     const auto named = whole.own_key ? member(*whole.own_key, "secret") : std::nullopt;
     if (named && !is_object(*named)) named->expected("names with their values");
-    secret_values declared;
+    std::set<std::string> written;  // names whose values the source may have
     for (const auto& [name, value] : members_of(named)) {
-        declared.emplace(name, text_of(value));
+        written.emplace(name);
+        declared.insert(text_of(value));
         add_secret(whole, std::string(name), text_of(value));
     }
     for (const auto& [name, keys] : whole.root["services"].members()) {
@@ -135,14 +131,23 @@ void collect_secrets(project& whole) {
         for (const json_reader& each : hooks ? elements_of(*hooks) : std::vector<json_reader>{})
             add_assignments(whole, member(each, "environment"));
     }
-    const std::string ordinary = ordinary_text_of(whole);
+    const std::string names = names_of(whole);
+    const std::string ordinary = whole.around.source_text + "\n" + names;
     for (const auto& [name, value] : whole.result.secrets) {
-        const bool is_declared = declared.contains(name) && !whole.around.source_text.empty();
-        const std::string_view words = is_declared ? std::string_view() : ordinary;
-        if (!whole.masks.add(name, value, words) && value.size() >= secret_masks::value_bytes_min &&
-            (whole.around.variables.contains(name) || declared.contains(name)))
+        const bool is_written = written.contains(name) && !whole.around.source_text.empty();
+        const bool is_declared = declared.contains(value);
+        // Only these can have reached the words of the description.
+        const bool is_in_words =
+            written.contains(name) || (whole.around.variables.contains(name) &&
+                                       (is_declared || value.size() >= mask_set::value_bytes_min));
+        if (!whole.masks.add(name, value, is_written ? std::string_view() : ordinary) &&
+            is_in_words)
             whole.word_masks.add_word(name, value);
-        remember_secret(name, value, words);
+        if (is_declared) {
+            declare_secret(name, value, is_written ? names : ordinary);
+        } else {
+            remember_secret(name, value, ordinary);
+        }
     }
 }
 

@@ -451,7 +451,8 @@ void machine_lines::add(std::string_view keyword, const word_list& words) {
     // A name that is also a weak password would give that away.
     const bool has_names = std::ranges::count(words_in("image alias after env"), keyword) != 0;
     for (const std::string& each : words)
-        hidden.push_back(has_names ? project.masks.masked(each) : project.hidden(each));
+        hidden.push_back(has_names ? project.masks.masked(each, masked_text::word)
+                                   : project.hidden(each));
     add_spelled(keyword, one_line_of(hidden));
 }
 

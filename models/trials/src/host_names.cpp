@@ -4,6 +4,7 @@
 #include <array>
 
 #include <partita/text/list.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/text/number.hpp>
 
 namespace partita {
@@ -53,6 +54,13 @@ void rename_message(const name_map& names, deviation& line) {
     }
 }
 
+void change_sites(schedule& input, const auto& change) {
+    if (known_secrets().empty()) return;
+    for (deviation& each : input.deviations) {
+        if (!each.site.empty()) each.site = site_label(change(each.site.text()));
+    }
+}
+
 // To the user of a program, a restart is a clean one, and not a power loss.
 constexpr std::string_view stored_power_cycle = "restart";
 std::vector<std::string> shown_power_cycle() { return {"and", "restart"}; }
@@ -91,6 +99,8 @@ deviation with_host_names(const name_map& hosts, deviation line) {
 }
 
 schedule with_host_names(const name_map& hosts, schedule input) {
+    for (auto& [name, value] : input.application.parameters) value = masked_parameter(name, value);
+    change_sites(input, masked_label);
     if (hosts.empty()) return input;
     for (deviation& each : input.deviations) {
         rename_message(shown_messages(), each);
@@ -102,6 +112,7 @@ schedule with_host_names(const name_map& hosts, schedule input) {
 }
 
 schedule with_node_ids(const name_map& hosts, schedule input) {
+    change_sites(input, [](std::string_view it) { return unmasked(it, known_secrets()); });
     if (hosts.empty()) return input;
     for (deviation& each : input.deviations) {
         rename_message(inverse_of(shown_messages()), each);

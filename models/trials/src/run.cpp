@@ -7,6 +7,7 @@
 
 #include <partita/schedules/codec.hpp>
 #include <partita/text/assert.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/sampling.hpp>
 #include <partita/trials/shaken_heap.hpp>
@@ -193,8 +194,9 @@ std::optional<divergence> difference_between(const outcome& first, const outcome
     if (one == first.printed.end() || other == second.printed.end())
         return divergence{0, "the output of the first run", "other output"};
     constexpr std::size_t bytes_max = 200;
-    return divergence{one->events_before, "prints " + without_controls(one->text, bytes_max),
-                      "prints " + without_controls(other->text, bytes_max)};
+    return divergence{one->events_before,
+                      "prints " + without_controls(masked_output(one->text), bytes_max),
+                      "prints " + without_controls(masked_output(other->text), bytes_max)};
 }
 
 std::optional<divergence> check_determinism(const application& application,

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <partita/text/list.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/text/utf8.hpp>
 #include <partita/trials/account.hpp>
@@ -239,7 +240,7 @@ std::string note_text(const std::vector<told_note>& formats, const trace& events
                       const traced_event& note, const name_map& hosts) {
     const auto format = std::ranges::find(formats, note.type->hash, &told_note::type);
     const std::string text = format == formats.end() ? "" : format->in_words(events.payload(note));
-    return text.empty() ? "" : host_name(hosts, note.node) + " " + text;
+    return text.empty() ? "" : host_name(hosts, note.node) + " " + masked_prose(text);
 }
 
 bool scenario::has_expectations() const {

@@ -8,6 +8,7 @@
 #include <partita/faults/kind.hpp>
 #include <partita/runtime/space_probe.hpp>
 #include <partita/sim/progress.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/trials/gap_rule.hpp>
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/supervision.hpp>
@@ -168,6 +169,9 @@ class trial_run final : private venue, private trial_control {
         report.virtual_time = report.counters.virtual_time;
         report.overlapping = overlapping_in(report.history);
         report.trace_hash = world_.trace().hash();
+        // It quotes programs, and is only for people to read.
+        if (report.violation)
+            report.violation->explanation = masked_prose(report.violation->explanation);
         report.work = report.counters.events + resources_.work;
         report.tally.setup_work =
             std::min(std::max(setup_work_, report.tally.setup_work), report.work);

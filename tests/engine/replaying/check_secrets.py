@@ -11,6 +11,7 @@ import pathlib
 import shutil
 import subprocess
 import unittest.mock
+import xml.dom.minidom
 
 from case import PARTITA, ROOT
 from cluster_case import write
@@ -58,13 +59,76 @@ class SecretCase(ImageCase):
             self.assert_masked(each, each.read_bytes(), values)
 
 
-class Unmasked(SecretCase):
-    def test_a_value_that_is_too_short_is_named(self):
+class Ordinary(SecretCase):
+    """The script has each secret in its output and in the name of a file, but not in its text."""
+
+    def setUp(self):
+        super().setUp()
+        write("save", 'cd /tmp; file="is${PIN}x"',
+              'if [ -e lock ]; then echo "error: is${PIN}x" >&2; exit 3; fi',
+              'touch lock; echo "is${PIN}x" | tee "$file"; rm lock; exec sleep 1000')
+        write("a.cluster", "app processes", "env PIN={secret:PIN}", "node db: sh save",
+              "client: sleep 2")
+
+    def checked(self, *words, code=1):
+        text = self.output(*words, code=code, values=[])
+        self.assertNotIn(f"is{os.environ['PIN']}x", text, words)
+        return text
+
+    def test_any_value_is_masked_and_damages_nothing(self):
+        for value in "1", "kill", "verdict", "7391":
+            self.variables(PIN=value)
+            shutil.rmtree("out", ignore_errors=True)
+            os.makedirs("out")
+            write("a.schedule", "app processes cluster=a.cluster",
+                  "kill db at write /tmp/is{secret:PIN}x #1")
+            self.assertIn("verdict: violated", self.checked("run", "a.schedule", "--trace"))
+            report = json.loads(self.checked("run", "a.schedule", "--trace", "--json"))
+            self.assertEqual(report["schedule"]["deviations"][0]["action"], "kill")
+            for words in ["logs"], ["trace", "--lines"], ["trace", "--all"], ["why", "--json"]:
+                self.assertIn("{secret:PIN}", self.checked(*words, "a.schedule"))
+            corpus = "--corpus=out/found.db"
+            self.checked("explore", "a.cluster", "--kinds=kill", "--seed=1", "--trials=100", corpus,
+                         "--html=out/why.html", "--junit=out/junit.xml")
+            xml.dom.minidom.parse("out/junit.xml")
+            self.checked("corpus", "export", "--all", corpus, "--out=out/kept", code=0)
+            self.assertIn("exact, reproduces", self.checked("regress", "--from=out/kept"))
+            for each in pathlib.Path("out").rglob("*.*"):
+                self.assertNotIn(f"is{value}x".encode(), each.read_bytes(), each)
+
+    def test_live_output_is_masked_across_writes(self):
         self.variables(PIN="k7")
-        write("a.cluster", "app processes", "env PIN={secret:PIN}", "client: false")
-        for search in [("a.cluster",), ("--env=secret:PIN", "--", "false")]:
-            text = self.output("explore", "--trials=1", *search, code=1)
-            self.assertEqual(text.count("results may show the value of PIN,"), 1, text)
+        text = self.checked("run", "--live", "--env=secret:PIN", "--", "sh", "-c",
+                            'printf "is${PIN%7}"; sleep 1; printf "${PIN#k}x"', code=0)
+        self.assertIn("is{secret:PIN}x\n", text)
+
+    def test_a_mask_does_not_change_the_trace_hash(self):
+        self.variables(PIN="7391")
+        command = ["--json", "--", "sh", "-c", 'echo "is${PIN}x" >&2; exit 1']
+        plain = self.output("run", "--env=PIN", *command, code=1)
+        self.assertEqual(json.loads(self.checked("run", "--env=secret:PIN", *command))["trace_hash"],
+                         json.loads(plain)["trace_hash"])
+
+    def test_a_name_implies_a_secret_and_a_weak_value_leaves_no_digest(self):
+        stored = []
+        for value in "hunter2", "letmein":
+            self.variables(API_TOKEN=value)
+            write("password", value)
+            self.output("explore", "--env=API_TOKEN", "--trials=1", f"--corpus={len(stored)}.db",
+                        "--", "sh", "-c", "read -r word <password; exit 1", code=1)
+            [entry] = json.loads(self.output("corpus", "list", "--json",
+                                             f"--corpus={len(stored)}.db", code=0))
+            stored.append(entry | {"provenance": None})
+        self.assertEqual(stored[0], stored[1])
+
+    def test_a_secret_in_xml_damages_no_report(self):
+        self.variables(PIN='<?xml version="1.0" encoding="UTF-8"?>\n'
+                           "<a xmlns='http://www.w3.org/2001/XMLSchema'>Zx81kqPPw0aLmN3b</a>")
+        self.checked("explore", "--env=secret:PIN", "--trials=1", "--junit=a.xml", "--", "false")
+        xml.dom.minidom.parse("a.xml")
+        [entry] = json.loads(self.checked("corpus", "list", "--json", code=0))
+        picture = xml.dom.minidom.parseString(self.checked("why", entry["id"], "--format=svg"))
+        self.assertEqual(picture.documentElement.namespaceURI, "http://www.w3.org/2000/svg")
 
 
 class Compose(SecretCase):
