@@ -4,8 +4,8 @@
 #include <string>
 
 #include <partita/schedules/codec.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/text/number.hpp>
-#include <partita/text/secrets.hpp>
 
 namespace partita::detail::store {
 namespace {
@@ -106,7 +106,11 @@ void write_memories(const database& file, const search_memories& memories) {
         insert("searches VALUES (?, ?, ?)", {++search, masked(system), memory.trials});
         // A point that was read with a mark may have been tried again with the value.
         std::map<std::string, std::uint64_t> points;
-        for (const auto& [point, turns] : memory.tried_points) points[masked(point)] = turns;
+        for (const auto& [point, turns] : memory.tried_points) {
+            // The last field names the class of sites, which may have a file or a request.
+            const std::size_t name = point.rfind('\t') + 1;
+            points[point.substr(0, name) + masked_output(point.substr(name))] = turns;
+        }
         for (const auto& [point, turns] : points)
             insert("search_points VALUES (?, ?, ?)", {search, point, turns});
         for (const std::uint64_t sign : memory.signs)

@@ -5,6 +5,7 @@
 #include <engine/explaining/timeline.hpp>
 #include <partita/runtime/detail/node_storage.hpp>
 #include <partita/text/legible.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/host_names.hpp>
 #include <partita/workers/worker.hpp>
@@ -48,10 +49,12 @@ class storage_recorder final : public observer {
 
     static contents contents_of(storage_port& storage) {
         contents values;
-        for (const std::string& key : storage.keys()) values[key] = storage.value_of(key).value();
+        for (const std::string& key : storage.keys())
+            values[masked_output(key)] = masked_output(storage.value_of(key).value());
         for (const std::string& name : storage.files().names()) {
             if (const auto file = storage.files().open(name, false))
-                values["file " + name] = counted((*file)->size().value_or(0), "byte");
+                values["file " + masked_output(name)] =
+                    counted((*file)->size().value_or(0), "byte");
         }
         return values;
     }

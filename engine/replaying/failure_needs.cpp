@@ -9,7 +9,7 @@
 #include <partita/faults/kind.hpp>
 #include <partita/faults/thread_site.hpp>
 #include <partita/text/list.hpp>
-#include <partita/text/secrets.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/shrinking.hpp>
 #include <partita/trials/test_parameters.hpp>
@@ -119,7 +119,7 @@ class need_finder {
     /// Empty for the packets and threads of programs, whose sites any edit or seed changes.
     [[nodiscard]] std::string place_of(const site_parts& site) const {
         if (is_site_of(site_place::disk, site))
-            return std::string(site.verb()) + "/" + only_letters(site.object());
+            return std::string(site.verb()) + "/" + only_letters(masked_output(site.object()));
         return has_typed_messages_ && site.names_message() ? only_letters(site.type()) : "";
     }
 

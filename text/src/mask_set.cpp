@@ -164,7 +164,10 @@ void mask_set::index(piece added) {
         key_sizes_.push_back(key_size);
     if (2 * (start_count_ + offsets) > starts_.size()) {
         constexpr std::size_t slots_min = 1 << 10;
-        const std::size_t slots = std::bit_ceil(std::max(2 * (start_count_ + offsets), slots_min));
+        // The other forms of a large value follow, and each growth inserts all again.
+        constexpr std::size_t growth = 4;
+        const std::size_t slots = std::bit_ceil(
+            std::max({2 * (start_count_ + offsets), growth * starts_.size(), slots_min}));
         start_count_ = 0;
         for (const start each : std::exchange(starts_, std::vector<start>(slots))) {
             if (each.piece_number != 0) insert(each, true);
@@ -295,7 +298,7 @@ bool mask_set::is_telling_part(const piece& source, std::size_t offset, std::siz
         size < (is_plain(part) ? plain_part_bytes_min : part_bytes_min))
         return false;
     if (!source.is_content.empty()) {
-        // A short value is told from a chance match by the end of its line.
+        // Few such bytes match by chance, but rarely up to the end of a line.
         const std::size_t end = offset + size;
         const bool ends_line = end == source.text.size() || !is_within_line(source.text[end]);
         const auto first = source.is_content.begin() + static_cast<std::ptrdiff_t>(offset);

@@ -57,7 +57,8 @@ std::string action_text(const disk_call& call) {
     switch (call.action) {
         case create: return "creates " + path;
         case link: return "links a file as " + path;
-        case rename: return "renames " + path + " to " + path_text(call.new_path) + which("replaces");
+        case rename: return "renames " + path + " to " + path_text(call.new_path) +
+                            which("replaces");
         case remove: return "removes " + path + which("has");
         case write: return write_text(call, path);
         case punch: return "erases " + range_text(call.range) + " of " + path + which("discards");

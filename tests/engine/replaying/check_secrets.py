@@ -81,7 +81,7 @@ class Ordinary(SecretCase):
             shutil.rmtree("out", ignore_errors=True)
             os.makedirs("out")
             write("a.schedule", "app processes cluster=a.cluster",
-                  "kill db at write /tmp/is{secret:PIN}x #1")
+                  'kill db at write ":tmp:is{secret:PIN}x" #1')
             self.assertIn("verdict: violated", self.checked("run", "a.schedule", "--trace"))
             report = json.loads(self.checked("run", "a.schedule", "--trace", "--json"))
             self.assertEqual(report["schedule"]["deviations"][0]["action"], "kill")
@@ -106,7 +106,8 @@ class Ordinary(SecretCase):
         self.variables(PIN="7391")
         command = ["--json", "--", "sh", "-c", 'echo "is${PIN}x" >&2; exit 1']
         plain = self.output("run", "--env=PIN", *command, code=1)
-        self.assertEqual(json.loads(self.checked("run", "--env=secret:PIN", *command))["trace_hash"],
+        masked = self.checked("run", "--env=secret:PIN", *command)
+        self.assertEqual(json.loads(masked)["trace_hash"],
                          json.loads(plain)["trace_hash"])
 
     def test_a_name_implies_a_secret_and_a_weak_value_leaves_no_digest(self):
