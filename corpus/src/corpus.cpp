@@ -99,6 +99,7 @@ result<void> corpus::replace(std::string_view id, const counterexample& finding)
         connection_->check_writable();
         const store::transaction change(file, store::lock_mode::immediate);
         file.change("DELETE FROM counterexamples WHERE id = ?1", {id});
+        store::remove_inputs(file, id);
         if (!store::find_row(file, finding.id)) store::put_row(file, finding);
         change.commit();
     });

@@ -203,7 +203,12 @@ std::string masked_parameter(std::string_view name, const std::string& value) {
     const auto lines = shell_words(value, "");
     if (!lines || lines->size() != 1) return masked_argument(value);
     std::vector<std::string> words = lines->front().words;
-    for (std::string& each : words) each = masked_argument(each);
+    // The program follows the assignments. A secret such as `true` has its name only by chance.
+    const auto program =
+        std::ranges::find_if(words, [](const std::string& it) { return it.find('=') == it.npos; });
+    for (auto each = words.begin(); each != words.end(); ++each) {
+        if (each != program) *each = masked_argument(*each);
+    }
     return words == lines->front().words ? value : shell_line(words);
 }
 

@@ -5,6 +5,7 @@
 #include <entrances/suites/runners/plugin.hpp>
 #include <partita/text/encoding.hpp>
 #include <partita/text/failure.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/text/shell_words.hpp>
 
@@ -74,8 +75,11 @@ test_suite list_by_command(const std::string& list, const std::string& run,
 }
 
 listed_test whole_program(const word_list& command) {
+    word_list name = command;
+    for (std::size_t index = 1; index < name.size(); ++index)
+        name[index] = masked_argument(name[index]);
     return {.runner = whole_program_runner,
-            .name = one_line_of(command),
+            .name = one_line_of(name),
             .command = command,
             .is_whole_program = true};
 }

@@ -240,6 +240,21 @@ class Variables(SecretCase):
         self.output("corpus", "mask", "--env=KEY", corpus, code=0)
         self.assert_files_masked([former])
 
+    def test_a_short_value_leaves_nothing_under_the_former_id(self):
+        corpus = "--corpus=out/found.db"
+        self.partita("explore", corpus, "--env=KEY=verdict", "--", "sh", "-c",
+                     'echo "error: is${KEY}x" >&2; exit 1', code=1)
+        self.output("corpus", "mask", "--env=KEY", corpus, code=0)
+        self.assert_files_masked(["isverdictx"])
+
+    def test_the_name_of_a_whole_program_has_a_mark(self):
+        self.variables(PIN="7391")
+        self.assertIn("{secret:PIN}", self.output(
+            "test", "--env=secret:PIN", "--trials=1", "--junit=out/a.xml", "--corpus=out/found.db",
+            "--", "false", "--pin=7391", code=1, values=["--pin=7391"]))
+        self.output("regress", "--corpus=out/found.db", code=1, values=["--pin=7391"])
+        self.assert_files_masked(["--pin=7391"])
+
     def test_a_cluster_file_takes_a_secret(self):
         write("check", "#!/bin/sh", self.SCRIPT)
         cluster = self.cluster("env: KEY={secret:KEY}", "client: sh check")
