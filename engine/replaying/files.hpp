@@ -28,7 +28,7 @@ static_assert(partita::detail::usual_file_bytes_max == parse_bounds{}.bytes_max)
 [[nodiscard]] decoded_text read_text_file(const std::filesystem::path&,
                                           std::size_t bytes_max = parse_bounds{}.bytes_max);
 
-/// Like write_file, for a text that may have secrets, such as the output of programs. Masks them.
+/// Like write_file, for a text that may have secrets, such as a schedule. Masks them.
 void write_result(const std::filesystem::path&, std::string_view text);
 /// Throws failure if write_file() could not create the file. Call it before long work. To protect
 /// inputs, also fails if the file has content that does not begin with `prefix`.

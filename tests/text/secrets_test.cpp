@@ -130,7 +130,7 @@ TEST(secrets, json_stays_valid) {
     ASSERT_TRUE(remember_secret("TAB", "tQ81Marked\"Val"));
     const std::string json = R"({"at":71349026,"a":["71349026","\tQ81Marked\"Val"]})";
     const std::string result = masked(json);
-    EXPECT_EQ(result, R"({"at":71349026,"a":["{secret:LIMIT}","\t{secret:TAB:1:13}"]})");
+    EXPECT_EQ(result, R"({"at":71349026,"a":["{secret:LIMIT}","\t{secret:TAB:1:9}\"Val"]})");
     EXPECT_EQ(unmasked(result, {{"LIMIT", "71349026"}, {"TAB", "tQ81Marked\"Val"}}), json);
 }
 

@@ -22,7 +22,7 @@ namespace partita {
 
 /// The form for users. If there are hosts, it also has plainer words for two things:
 /// `crash ... and restart` for the deviation `restart`, and `operation` and `result` for the
-/// messages of a generated workload.
+/// messages of a generated workload. Files, requests and commands have marks in place of secrets.
 [[nodiscard]] deviation with_host_names(const name_map& hosts, deviation);
 [[nodiscard]] schedule with_host_names(const name_map& hosts, schedule);
 /// The inverse. Keeps what is already written in the stored form, such as `n1`.
