@@ -2,15 +2,18 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <iterator>
 #include <map>
 #include <memory>
 #include <set>
 #include <variant>
 
 #include <entrances/suites/runners/runner.hpp>
+#include <partita/text/encoding.hpp>
 #include <partita/text/failure.hpp>
 #include <partita/text/json.hpp>
 #include <partita/text/list.hpp>
+#include <partita/text/quote.hpp>
 
 namespace partita::engine::suites {
 namespace {
@@ -21,6 +24,8 @@ struct ctest_project {
     word_list retries;    ///< those options
     std::string timeout;  ///< of --timeout; may be empty
     bool is_parallel = false;
+    /// Its variables and its time limit are not in the list, so only ctest can run a test.
+    bool has_preset = false;
     std::map<std::string, word_list> dependencies;  ///< by the name of each listed test
 
     /// ctest adds the fixtures of a test by itself, but not what it only depends on.
@@ -41,15 +46,41 @@ struct ctest_project {
     }
 };
 
+/// The words after `--` are arguments of the tests.
+word_list ctest_options_in(const word_list& command) {
+    return {command.begin(), std::ranges::find(command, "--")};
+}
+
+/// In these modes ctest ignores `--show-only`, or also builds and submits.
+void refuse_other_modes(const word_list& options) {
+    for (std::size_t index = 1; index < options.size(); ++index) {
+        const std::string& word = options[index];
+        const auto is_any_of = [&](const char* names) {
+            return std::ranges::any_of(words_in(names),
+                                       [&](const std::string& it) { return word.starts_with(it); });
+        };
+        const std::string next = index + 1 < options.size() ? options[index + 1] : "";
+        const bool only_tests =
+            lower_case(word).ends_with("test") || lower_case(next).ends_with("test");
+        if (is_any_of("-S --script --build-and-test") ||
+            (is_any_of("-D --dashboard -T --test-action") && !only_tests)) {
+            throw failure("ctest cannot list its tests with " + shown(word) +
+                          "; build them first, and run ctest without it");
+        }
+    }
+}
+
 ctest_project ctest_project_of(const word_list& command) {
     ctest_project project;
     if (const char* const jobs = std::getenv("CTEST_PARALLEL_LEVEL")) {
         project.is_parallel = std::string_view(jobs) != "1";
         project.command = user_variables({"CTEST_PARALLEL_LEVEL"});
     }
-    for (std::size_t index = 0; index < command.size(); ++index) {
-        const std::string& word = command[index];
-        const std::string next = index + 1 < command.size() ? command[index + 1] : "";
+    const word_list options = ctest_options_in(command);
+    for (std::size_t index = 0; index < options.size(); ++index) {
+        const std::string& word = options[index];
+        const std::string next = index + 1 < options.size() ? options[index + 1] : "";
+        project.has_preset = project.has_preset || word.starts_with("--preset");
         if (word == "--timeout") project.timeout = next;
         if (word.starts_with("-j") || word.starts_with("--parallel"))
             project.is_parallel = word != "-j1" && next != "1";
@@ -61,6 +92,8 @@ ctest_project ctest_project_of(const word_list& command) {
         }
     }
     project.command.emplace_back("--output-on-failure");
+    std::transform(command.begin() + std::ssize(options), command.end(),
+                   std::back_inserter(project.command), with_simulated_paths);
     return project;
 }
 
@@ -150,8 +183,9 @@ std::vector<json_reader> enabled_ctests(const json_reader& root, ctest_project& 
 test_suite ctest_suite(const json_reader& root, const word_list& command) {
     const auto project = std::make_shared<ctest_project>(ctest_project_of(command));
     const auto launch_of = [project](const test_selection& it) {
-        return test_launch{project->command + (it.retries ? project->retries : word_list{}) +
-                           project->selecting(it.names)};
+        return test_launch{with_options(
+            project->command,
+            (it.retries ? project->retries : word_list{}) + project->selecting(it.names))};
     };
     const listed_test whole{.runner = "ctest",
                             .name = "*",
@@ -162,7 +196,8 @@ test_suite ctest_suite(const json_reader& root, const word_list& command) {
     std::map<std::string, int> uses;  // two directories may use one name
     for (const json_reader& each : enabled_ctests(root, *project)) {
         const std::string& name = each["name"].text();
-        listed_test& test = tests.emplace_back(plain_ctest(each, project->timeout).value_or(whole));
+        listed_test& test = tests.emplace_back(
+            project->has_preset ? whole : plain_ctest(each, project->timeout).value_or(whole));
         if (test.command.empty()) {
             test.command = launch_of({.names = {name}}).command;
             test.body = ": " + name;
@@ -172,13 +207,16 @@ test_suite ctest_suite(const json_reader& root, const word_list& command) {
         if (const int use = ++uses[name]; use > 1) test.name += " (" + std::to_string(use) + ")";
     }
     test_suite suite;
-    // Its option for a random order takes no seed.
+    // Only its newer versions take a seed for a random order.
+    const bool shuffles = std::ranges::count(command, "--schedule-random") != 0 &&
+                          without_option(command, "--schedule-random-seed") == command;
     add_group(suite, std::move(tests), whole,
               {.launch_of = launch_of,
-               .own_command_of = [project, command](
-                                     const test_selection& it,
-                                     bool) { return command + project->selecting(it.names); },
-               .shuffles = std::ranges::count(command, "--schedule-random") != 0,
+               .own_command_of =
+                   [project, command](const test_selection& it, bool) {
+                       return with_options(command, project->selecting(it.names));
+                   },
+               .shuffles = shuffles,
                .can_retry = !project->retries.empty(),
                .overlap = project->is_parallel ? test_overlap::all : test_overlap::none});
     return suite;
@@ -190,7 +228,10 @@ bool is_ctest(const word_list& command) { return file_name_of(command.front()) =
 
 test_suite list_ctest(const word_list& command) {
     constexpr json_bounds bounds{.bytes_max = 64 << 20, .elements_max = 1'000'000};
-    const std::string listing = output_of(command + word_list{"--show-only=json-v1"});
+    refuse_other_modes(ctest_options_in(command));
+    // In the first place, it cannot be the value of another option or an argument of the tests.
+    const std::string listing = output_of(word_list{command.front(), "--show-only=json-v1"} +
+                                          word_list(command.begin() + 1, command.end()));
     // With --test-dir, a line of text precedes the JSON.
     const std::string_view json =
         std::string_view(listing).substr(std::min(listing.find('{'), listing.size()));
@@ -204,8 +245,9 @@ followed_suite follow_ctest(const word_list& command, test_machine&) {
             .launch_of =
                 [command](const word_list& names) {
                     // Of two patterns, ctest takes the last.
-                    return test_launch{
-                        names.empty() ? command : command + word_list{"-R", regex_for_any(names)}};
+                    return test_launch{names.empty()
+                                           ? command
+                                           : with_options(command, {"-R", regex_for_any(names)})};
                 },
             .read_report = read_ctest_report};
 }

@@ -238,6 +238,13 @@ word_list with_source_lines(const word_list& usual, const word_list& flags) {
 std::vector<built_program> build_go_programs(const word_list& command, const word_list& usual,
                                              const word_list& variables,
                                              const std::string& folder) {
+    // Of two such flags Go takes the last, which would run the tests on the real computer.
+    for (const std::string& each :
+         usual + word_list(command.begin(), std::ranges::find(command, "-args"))) {
+        const std::string name = each.substr(0, each.find('='));
+        if (name == "-exec" || name == "--exec")
+            throw failure("found -exec, expected a `go test` without it: Partita starts the tests");
+    }
     // `-C` must be the first flag.
     const auto flags = command.begin() + (command.size() > 3 && command[2] == "-C" ? 4 : 2);
     const word_list build = word_list(command.begin(), flags) +

@@ -119,8 +119,12 @@ test_suite list_googletest_program(const word_list& user) {
     use_googletest(program, "");
     std::vector<listed_test> tests;
     std::string prefix;
+    // If its main() keeps the flags from GoogleTest, the variable still lets no test run.
+    const std::string listing =
+        output_of(with_options(without_option(plain, "--gtest_repeat"), {"--gtest_list_tests"}),
+                  {"GTEST_REPEAT=0"});
     // A line `Suite.` precedes the indented names of its tests. Each line may end in a comment.
-    for (const std::string& line : lines_in(output_of(plain + word_list{"--gtest_list_tests"}))) {
+    for (const std::string& line : lines_in(listing)) {
         const bool is_test = line.starts_with("  ");
         const std::string word = between(line + " ", is_test ? "  " : "", " ").value();
         if (!is_test) prefix = word.ends_with('.') ? word : "";

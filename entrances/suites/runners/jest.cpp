@@ -12,31 +12,24 @@ constexpr const char* jest_coverage_off = "--collectCoverage=false";
 
 /// Jest refuses --runInBand together with a number of workers.
 word_list without_workers(const word_list& command) {
-    word_list words;
-    for (std::size_t index = 0; index < command.size(); ++index) {
-        const std::string& word = command[index];
-        if (word == "--maxWorkers" || word == "-w") {
-            ++index;
-        } else if (!word.starts_with("--maxWorkers=") && !word.starts_with("-w=") && word != "-i" &&
-                   word != "--runInBand") {
-            words.push_back(word);
-        }
-    }
+    word_list words = without_option(without_option(command, "--maxWorkers"), "-w");
+    std::erase_if(words, [](const std::string& it) { return it == "-i" || it == "--runInBand"; });
     return words;
 }
 
 word_list with_jest_plugin(const word_list& command,
                            const plugin_finder& path_of = absolute_plugin) {
     path_of("partita_protocol");
-    return without_workers(command) +
-           word_list{"--runInBand", jest_coverage_off, "--watchman=false",
-                     "--testRunner=" + path_of("partita_jest."),
-                     "--testSequencer=" + path_of("partita_jest_files.")};
+    return with_options(without_workers(command),
+                        {"--runInBand", jest_coverage_off, "--watchman=false",
+                         "--testRunner=" + path_of("partita_jest."),
+                         "--testSequencer=" + path_of("partita_jest_files.")});
 }
 
-word_list jest_order(std::uint32_t order) {
-    if (order == 0) return {};
-    return {"--randomize", "--seed=" + std::to_string(order)};
+word_list with_jest_order(const word_list& command, std::uint32_t order) {
+    if (order == 0) return command;
+    return with_options(without_option(command, "--seed"),
+                        {"--randomize", "--seed=" + std::to_string(order)});
 }
 
 }  // namespace
@@ -47,8 +40,8 @@ test_suite list_jest(const word_list& command) {
     const word_list variables = user_variables({"NODE_OPTIONS", "NODE_PATH"});
     const auto own_command_of = [command](const std::vector<plugin_test>& tests,
                                           std::uint32_t order) {
-        return without_workers(command) +
-               word_list{"--runInBand", "-t", regex_for_any(titles_of(tests))} + jest_order(order);
+        return with_options(with_jest_order(without_workers(command), order),
+                            {"-t", regex_for_any(titles_of(tests)), "--runInBand"});
     };
     test_suite suite{.tests = {}, .notes = {"the files of Jest run one after the other"}};
     add_plugin_group(suite,
@@ -56,7 +49,7 @@ test_suite list_jest(const word_list& command) {
                       .variables = variables,
                       .coverage_off = jest_coverage_off,
                       .can_retry = true,
-                      .order_options = jest_order,
+                      .with_order = with_jest_order,
                       .own_command_of = own_command_of},
                      lists_of(with_jest_plugin(command), variables).front());
     return suite;

@@ -14,7 +14,6 @@
 #include <entrances/suites/runners/runner.hpp>
 #include <entrances/suites/runners/test_machine.hpp>
 #include <partita/text/failure.hpp>
-#include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/text/shell_words.hpp>
 
@@ -146,18 +145,6 @@ std::ptrdiff_t count_entrypoint_words(const suites::word_list& command) {
     return first == command.end() ? 0 : first - command.begin();
 }
 
-/// A runner gets further arguments, so a script that only mentions one must not count as such.
-/// Returns the words by which one may be recognised.
-suites::word_list words_of_runner(suites::word_list command) {
-    const std::string first = suites::file_name_of(command.front());
-    const suites::word_list starters = words_in(
-        "go cargo mvn mvnw ctest pytest py.test pytest-3 uv poetry pipenv node nodejs jest vitest "
-        "npx yarn pnpm rspec bundle");
-    if (!first.starts_with("python") && std::ranges::count(starters, first) == 0) return {"script"};
-    std::erase_if(command, [](const std::string& it) { return it.find("://") != it.npos; });
-    return command;
-}
-
 std::optional<followed_suite> follow_command(const program& target, planned_start start) {
     using suites::operator+;
     using suites::word_list;
@@ -173,7 +160,7 @@ std::optional<followed_suite> follow_command(const program& target, planned_star
     const word_list command = script.value_or(own);
     const word_list real{machine.start().real_executable};
     const auto* const row = std::ranges::find_if(runner_table, [&](const runner_row& it) {
-        return it.recognises(it.reads_program ? real : words_of_runner(command));
+        return it.recognises(it.reads_program ? real : command);
     });
     if (row == runner_table.end() ||
         (row->follow == suites::follow_maven && !machine.builds_on_computer()))

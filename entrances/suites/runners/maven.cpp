@@ -10,9 +10,11 @@
 #include <entrances/suites/runners/test_machine.hpp>
 #include <partita/text/failure.hpp>
 #include <partita/text/files.hpp>
+#include <partita/text/hash.hpp>
 #include <partita/text/json.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
+#include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 
 namespace partita::engine::suites {
@@ -229,6 +231,26 @@ void add_execution(test_suite& suite, const word_list& command, const fs::path& 
     add_plugin_group(suite, runner, list);
 }
 
+/// Returns the variable that starts PartitaGuard in each JVM.
+std::string guard_variable(const build_directory& work) {
+    const std::string name = "PartitaGuard";
+    const fs::path jar = work.path / (name + ".jar");
+    const fs::path cached =
+        own_path(name + "-" + to_hex(name_hash(plugin_files_with(name).at(0).text)) + ".jar");
+    if (exists(cached)) {
+        copy_file(cached, jar);
+    } else {
+        // A toolchain may have an older JVM.
+        output_of({java_tool("javac"), "-source", "8", "-target", "8", "-d", work.path,
+                   put_plugin(name)});
+        write_file(work.path / "manifest", "Premain-Class: " + name + "\n");
+        output_of({java_tool("jar"), "cfm", jar, "manifest", name + ".class"}, {}, work.path);
+        put_own_file(cached, read_file(jar), false);
+    }
+    const char* const own = std::getenv("JAVA_TOOL_OPTIONS");
+    return "JAVA_TOOL_OPTIONS=\"-javaagent:" + jar.string() + "\" " + (own != nullptr ? own : "");
+}
+
 /// Builds the tests, and passes on each execution of Surefire. A module has several if they differ
 /// in their settings; the suffix is empty for the first.
 void with_executions(const word_list& command,
@@ -243,7 +265,12 @@ void with_executions(const word_list& command,
     const std::string log =
         output_of(command + word_list{"--batch-mode", "--fail-never", "-Dmaven.test.failure.ignore",
                                       "-DforkCount=1", "-Djvm=" + keeper.string()},
-                  {work.variable()});
+                  {work.variable(), guard_variable(work)});
+    if (exists(work.path / "halted")) {
+        throw failure(
+            "Surefire would run the tests on the real computer; expected a pom that sets neither "
+            "`jvm` nor a `forkCount` of 0");
+    }
     std::string first_error;
     for (const std::string& each : lines_in(log)) {
         if (first_error.empty()) first_error = between(each, "[ERROR] ", "").value_or("");

@@ -2,9 +2,11 @@
 // that process directly, unless the command needs the process that starts them.
 
 #include <algorithm>
+#include <cstdlib>
 
 #include <entrances/suites/runners/plugin.hpp>
 #include <entrances/suites/runners/test_machine.hpp>
+#include <partita/text/list.hpp>
 
 namespace partita::engine::suites {
 namespace {
@@ -53,6 +55,25 @@ word_list plain_command_of(const plugin_list& list) {
     return words;
 }
 
+constexpr const char* node_seed_option = "--test-random-seed";
+
+/// The user's seed, as an option.
+word_list node_seed_in(const word_list& options) {
+    const auto option = std::ranges::find_if(
+        options, [](const std::string& it) { return it.starts_with(node_seed_option); });
+    if (option == options.end()) return {};
+    const bool is_apart = *option == node_seed_option && option + 1 != options.end();
+    return {option, option + (is_apart ? 2 : 1)};
+}
+
+/// Requires: the command has no seed.
+word_list with_node_order(const word_list& command, std::uint32_t order) {
+    word_list words = command;
+    if (order != 0)
+        words.insert(executable_in(words) + 1, node_seed_option + ("=" + std::to_string(order)));
+    return words;
+}
+
 /// The tests of all files become one group, which the user's command runs.
 void add_whole_command(test_suite& suite, plugin_runner runner, plugin_list whole,
                        const std::vector<plugin_list>& files) {
@@ -73,16 +94,31 @@ void add_whole_command(test_suite& suite, plugin_runner runner, plugin_list whol
 }  // namespace
 
 bool is_node_test(const word_list& command) {
-    return names_program(command, {"node", "nodejs"}) && std::ranges::count(command, "--test") != 0;
+    const word_list names{"node", "nodejs"};
+    if (!names_program(command, names)) return false;
+    // After the name of a script, the word is an argument of that script.
+    const std::size_t script = started_by(command, program_in(command, names));
+    return std::ranges::find(command, "--test") - command.begin() <
+           static_cast<std::ptrdiff_t>(script);
 }
 
 test_suite list_node_test(const word_list& command) {
     const word_list variables = user_variables({"NODE_OPTIONS", "NODE_PATH"});
     std::vector<plugin_list> lists = lists_of(with_node_plugin(command), variables);
     std::ranges::sort(lists, {}, [](const plugin_list& it) { return it.command.back(); });
-    const auto own_command_of = [node = command.front()](const std::vector<plugin_test>& tests,
-                                                         std::uint32_t) {
-        word_list words{node, "--test"};
+    const char* const usual = std::getenv("NODE_OPTIONS");
+    const word_list options = command + words_in(usual != nullptr ? usual : "");
+    const word_list seed = node_seed_in(options);
+    if (seed.empty() && std::ranges::count(options, "--test-randomize") != 0) {
+        // The process of each file has got the seed that this one run has drawn.
+        for (plugin_list& each : lists) {
+            each.command = without_option(each.command, node_seed_option);
+            each.shuffles = each.can_shuffle = true;
+        }
+    }
+    const auto own_command_of = [node = command[program_in(command, {"node", "nodejs"})], seed](
+                                    const std::vector<plugin_test>& tests, std::uint32_t order) {
+        word_list words = with_node_order(word_list{node, "--test"} + seed, order);
         // Older versions compare only the last title.
         for (const plugin_test& each : tests) {
             const std::size_t end = each.name.rfind(" > ");
@@ -95,7 +131,10 @@ test_suite list_node_test(const word_list& command) {
         }
         return words;
     };
-    plugin_runner runner{.name = "node", .variables = variables, .own_command_of = own_command_of};
+    plugin_runner runner{.name = "node",
+                         .variables = variables,
+                         .with_order = with_node_order,
+                         .own_command_of = own_command_of};
     const auto own = std::ranges::find_if(lists, is_list_of_runner);
     const plugin_list whole = own == lists.end() ? plugin_list{} : *own;
     std::erase_if(lists, is_list_of_runner);
@@ -108,8 +147,9 @@ test_suite list_node_test(const word_list& command) {
         const std::string file = project_path(each.command.back());
         runner.group_name = file + "::*";
         if (each.tests.empty()) {
-            suite.tests.push_back(
-                {.runner = "node", .name = file, .command = variables + plain_command_of(each)});
+            suite.tests.push_back({.runner = "node",
+                                   .name = file,
+                                   .command = each.variables + variables + plain_command_of(each)});
         } else {
             add_plugin_group(suite, runner, each);
         }

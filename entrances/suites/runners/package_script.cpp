@@ -1,12 +1,8 @@
 // `npm test`, and the same of Yarn and pnpm.
 
-#include <unistd.h>
-
 #include <algorithm>
-#include <cstring>
 
 #include <entrances/suites/runners/runner.hpp>
-#include <partita/text/encoding.hpp>
 #include <partita/text/files.hpp>
 #include <partita/text/json.hpp>
 #include <partita/text/quote.hpp>
@@ -31,18 +27,6 @@ std::optional<std::string> test_script(const std::string& package_file) {
 constexpr const char* variables_keeper = R"sh(#!/bin/sh
 cat "/proc/$$/environ" >"$PARTITA_KEPT/variables"
 )sh";
-
-/// The tools repeat the user's `YARN_TOKEN` or `NPM_CONFIG_TOKEN` as `npm_config_token`.
-bool repeats_user_variable(const std::string& variable) {
-    const std::string prefix = "npm_config_";
-    if (!variable.starts_with(prefix)) return false;
-    const std::string setting = variable.substr(prefix.size(), variable.find('=') - prefix.size());
-    for (char** each = environ; *each != nullptr; ++each) {
-        const std::string name = lower_case(std::string_view(*each, std::strcspn(*each, "=")));
-        if (name == prefix + setting || name == "yarn_" + setting) return true;
-    }
-    return false;
-}
 
 /// The command by which the tool starts `keeper` where it would start the script.
 word_list keeping_command(const std::string& tool, const std::string& keeper) {
@@ -78,6 +62,13 @@ std::optional<word_list> script_of_package(
     return words + word_list(rest, command.end());
 }
 
+bool has_package_script(const std::string& name) {
+    const std::string file = "package.json";
+    const auto read = [&](const json_reader& root) { return root["scripts"].has(name); };
+    return std::filesystem::is_regular_file(file) &&
+           read_json(read_file(file), file, json_bounds{}, read).value_or(false);
+}
+
 word_list variables_of_package(const std::string& tool) {
     const build_directory work;
     const std::filesystem::path keeper = work.path / keeper_name;
@@ -92,7 +83,6 @@ word_list variables_of_package(const std::string& tool) {
     word_list variables = variables_added(work.store() / "variables", environment);
     // A further call of the tool, by a test, must get a real shell.
     std::erase_if(variables, [&](const std::string& it) { return it.ends_with(keeper.string()); });
-    std::erase_if(variables, repeats_user_variable);
     return variables;
 }
 

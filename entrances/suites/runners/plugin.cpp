@@ -10,8 +10,10 @@
 
 #include <partita/text/failure.hpp>
 #include <partita/text/files.hpp>
+#include <partita/text/hash.hpp>
 #include <partita/text/json.hpp>
 #include <partita/text/list.hpp>
+#include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 
 namespace partita::engine::suites {
@@ -55,6 +57,20 @@ void add_line(const json_reader& root, std::vector<plugin_list>& lists) {
                                       .title = text_at("title"),
                                       .variable = text_at("variable")});
     }
+}
+
+std::filesystem::path variables_file_of(const std::filesystem::path& list) {
+    return list.string() + ".variables";
+}
+
+/// See plugin_list::variables. Each command has a file of its own.
+word_list variables_of_starters(const word_list& command, const std::filesystem::path& list,
+                                const tool_environment& tool) {
+    if (!exists(variables_file_of(list))) return {};
+    const word_list added = variables_added(variables_file_of(list), tool);
+    if (added.empty()) return {};
+    const std::string name = to_hex(name_hash(joined_names(command, with_simulated_paths, "\n")));
+    return {put_variables("runner-" + name + ".variables", added)};
 }
 
 }  // namespace
@@ -108,9 +124,11 @@ std::vector<plugin_list> lists_of(const word_list& command, const word_list& var
         cleanup(&file, [](const std::filesystem::path* it) {
             std::error_code ignored;
             remove(*it, ignored);
+            remove(variables_file_of(*it), ignored);
         });
     write_file(file, "");
-    output_of(command, variables + word_list{"PARTITA_LIST=" + file.string()}, directory);
+    const tool_environment tool{variables + word_list{"PARTITA_LIST=" + file.string()}};
+    output_of(command, tool.variables, directory);
     std::vector<plugin_list> lists;
     for (const std::string& each : lines_in(read_file(file, list_bounds.bytes_max))) {
         (void)value_or_throw(
@@ -120,11 +138,13 @@ std::vector<plugin_list> lists_of(const word_list& command, const word_list& var
             }));
     }
     if (lists.empty()) throw failure(shown(file_name_of(command.front())) + " has found no test");
+    const word_list added = variables_of_starters(command, file, tool);
+    for (plugin_list& each : lists) each.variables = added;
     return lists;
 }
 
 void add_plugin_group(test_suite& suite, const plugin_runner& runner, const plugin_list& list) {
-    word_list command;
+    word_list command = list.variables;
     for (const std::string& each : runner.variables) command.push_back(with_simulated_paths(each));
     command.push_back(project_path(list.command.at(0)));
     for (std::size_t index = 1; index < list.command.size(); ++index)
@@ -149,9 +169,10 @@ void add_plugin_group(test_suite& suite, const plugin_runner& runner, const plug
     word_list all_names;
     if (runner.has_other_tests)
         std::ranges::transform(tests, std::back_inserter(all_names), &listed_test::name);
-    const auto launch_of = [command, own_order, all_names, options = runner.order_options,
+    const auto launch_of = [command, own_order, all_names, with_order = runner.with_order,
                             coverage_off = runner.coverage_off](const test_selection& it) {
-        word_list words = command + (options && it.order != 0 ? options(it.order) : word_list{});
+        word_list words =
+            with_order != nullptr && it.order != 0 ? with_order(command, it.order) : command;
         if (it.names.empty() && it.order == own_order && !coverage_off.empty())
             std::erase(words, coverage_off);
         test_selection selection = it;

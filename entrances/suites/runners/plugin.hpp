@@ -12,7 +12,8 @@
 /// Runners that take a plug-in, one of the files in plugins/. All plug-ins have one protocol.
 ///
 /// With the variable PARTITA_LIST, a plug-in runs no test. It appends lines of JSON to that file,
-/// whose keys are the members of plugin_list and plugin_test.
+/// whose keys are the members of plugin_list and plugin_test. It may copy the runner's
+/// /proc/self/environ to the same name with `.variables`.
 ///
 /// In a trial it reads /run/partita/test as late as it can, because all tests share what precedes
 /// that. The file has the name of a test, or else fields that tabs separate: `*`, the order, 1 if
@@ -59,6 +60,8 @@ struct plugin_list {
     bool checks_coverage = false;  ///< the user's command does, as far as the plug-in knows
     std::uint32_t order = 0;       ///< that the user has fixed, or 0
     bool overlaps = false;         ///< any of its tests may run at the same time
+    /// What the tools that have started it add; see put_variables(). Empty if they add nothing.
+    word_list variables{};
 };
 
 /// Runs the command on the real computer. Returns one list for each line with a `command`.
@@ -74,8 +77,8 @@ struct plugin_runner {
     /// a threshold. The whole command runs without it.
     std::string coverage_off{};
     bool can_retry = false;
-    /// The options for an order other than 0. Null: the plug-in orders the tests.
-    std::function<word_list(std::uint32_t order)> order_options{};
+    /// Gives a command an order other than 0. Null: the plug-in orders the tests.
+    word_list (*with_order)(const word_list& command, std::uint32_t order) = nullptr;
     /// See test_group::own_command_of.
     std::function<word_list(const std::vector<plugin_test>&, std::uint32_t order)> own_command_of;
     std::string group_name = "*";

@@ -21,12 +21,8 @@ word_list pytest_variables() {
            user_variables({"PYTEST_ADDOPTS", "PYTEST_PLUGINS", "PYTEST_DISABLE_PLUGIN_AUTOLOAD"});
 }
 
-/// A `--` before the name of pytest belongs to the tool that starts it.
-word_list with_pytest_plugin(word_list command) {
-    const auto name =
-        std::ranges::find_if(command, [](const std::string& it) { return is_pytest({it}); });
-    command.insert(std::find(name, command.end(), "--"), {"-p", "partita_pytest"});
-    return command;
+word_list with_pytest_plugin(const word_list& command) {
+    return with_options(command, {"-p", "partita_pytest"});
 }
 
 }  // namespace
@@ -45,7 +41,7 @@ test_suite list_pytest(const word_list& command) {
     std::erase_if(own,
                   [&](const std::string& it) { return std::ranges::count(list.paths, it) != 0; });
     // pytest runs tests in the order of its arguments, unless a plug-in changes that.
-    if (list.shuffles) own = own + word_list{"-p", "no:randomly", "-p", "no:random_order"};
+    if (list.shuffles) own = with_options(own, {"-p", "no:randomly", "-p", "no:random_order"});
     test_suite suite;
     add_plugin_group(suite,
                      {.name = "pytest",

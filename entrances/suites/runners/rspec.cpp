@@ -7,12 +7,12 @@ namespace partita::engine::suites {
 namespace {
 
 word_list with_rspec_plugin(const word_list& command, const plugin_finder& path_of = put_plugin) {
-    return command + word_list{"--require", path_of("partita_rspec")};
+    return with_options(command, {"--require", path_of("partita_rspec")});
 }
 
-word_list rspec_order(std::uint32_t order) {
-    if (order == 0) return {};
-    return {"--order", "rand:" + std::to_string(order)};
+word_list with_rspec_order(const word_list& command, std::uint32_t order) {
+    if (order == 0) return command;
+    return with_options(command, {"--order", "rand:" + std::to_string(order)});
 }
 
 }  // namespace
@@ -24,15 +24,15 @@ test_suite list_rspec(const word_list& command) {
         {"GEM_HOME", "GEM_PATH", "BUNDLE_GEMFILE", "BUNDLE_PATH", "RUBYLIB", "SPEC_OPTS"});
     const auto own_command_of = [command](const std::vector<plugin_test>& tests,
                                           std::uint32_t order) {
-        return command + word_list{"--example-matches", regex_for_any(titles_of(tests))} +
-               rspec_order(order);
+        return with_rspec_order(
+            with_options(command, {"--example-matches", regex_for_any(titles_of(tests))}), order);
     };
     test_suite suite;
     add_plugin_group(suite,
                      {.name = "rspec",
                       .variables = variables,
                       .can_retry = true,
-                      .order_options = rspec_order,
+                      .with_order = with_rspec_order,
                       .own_command_of = own_command_of},
                      lists_of(with_rspec_plugin(command), variables).front());
     return suite;

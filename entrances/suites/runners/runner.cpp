@@ -89,11 +89,16 @@ word_list::iterator executable_in(word_list& command) {
     });
 }
 
-bool names_program(const word_list& command, const word_list& names) {
-    constexpr std::ptrdiff_t words_max = 6;
-    return std::any_of(
-        command.begin(), command.begin() + std::min(std::ssize(command), words_max),
-        [&](const std::string& it) { return std::ranges::count(names, file_name_of(it)) != 0; });
+word_list without_option(const word_list& command, const std::string& name) {
+    word_list words;
+    for (std::size_t index = 0; index < command.size(); ++index) {
+        if (command[index] == name) {
+            ++index;
+        } else if (!command[index].starts_with(name + "=")) {
+            words.push_back(command[index]);
+        }
+    }
+    return words;
 }
 
 bool has_option(const word_list& command, const std::string& name, const std::string& value) {
@@ -190,6 +195,9 @@ std::string output_of(const word_list& command, const word_list& variables,
     std::optional<images::tool_result> result = images::run_tool(words, directory);
     if (!result) throw failure(shown(command.front()) + " cannot be started");
     if (result->has_succeeded) return std::move(result->output);
+    // A JVM announces these options, which is no complaint.
+    if (result->errors.starts_with("Picked up JAVA_TOOL_OPTIONS"))
+        result->errors.erase(0, result->errors.find('\n') + 1);
     if (result->errors.empty()) result->errors = result->output;
     throw failure(shown(file_name_of(command.front())) +
                   " could not build or list the tests: " + result->complaint());

@@ -20,6 +20,7 @@
 /// Every runner keeps one contract, which tests/entrances/suites/check_runners.py checks:
 ///
 /// - It lists each test that the user's command runs, under a name that is the same each time.
+/// - No test runs on the real computer. It refuses a command that would defeat its listing.
 /// - The command of a test runs exactly that test, once, with its fixtures and without a retry.
 /// - It writes listed_test::body just before the test's own code.
 /// - It reports each result, so that a test cannot pass without running.
@@ -50,9 +51,17 @@ class test_machine;
 
 /// The first word of a command that sets no variable.
 [[nodiscard]] word_list::iterator executable_in(word_list& command);
-/// Whether one of the first words has one of these file names. A runner may follow `npx`,
-/// `uv run` or `bundle exec`.
+/// The index of the program that the word at `tool` starts with all further words, as `npx`,
+/// `uv run` and `bundle exec` do. It is `tool` for any other word, and the size if none follows.
+[[nodiscard]] std::size_t started_by(const word_list& command, std::size_t tool);
+/// Follows such tools up to a program with one of these file names, or else to the last one.
+[[nodiscard]] std::size_t program_in(const word_list& command, const word_list& names);
+/// Whether that program has one of the names.
 [[nodiscard]] bool names_program(const word_list& command, const word_list& names);
+/// Adds them after the options of the last program: before its `--`, or else at the end.
+[[nodiscard]] word_list with_options(word_list command, const word_list& options);
+/// Removes each `NAME VALUE` and `NAME=VALUE`.
+[[nodiscard]] word_list without_option(const word_list& command, const std::string& name);
 /// Whether the command has `NAME VALUE` or `NAME=VALUE`.
 [[nodiscard]] bool has_option(const word_list& command, const std::string& name,
                               const std::string& value);
@@ -197,6 +206,8 @@ void use_googletest(listed_test&, const std::string& name);
 /// file of the project.
 [[nodiscard]] std::optional<word_list> script_of_package(
     const word_list&, const std::function<std::string(const std::string&)>& real_file);
+/// Whether the package in the working directory has a script of this name.
+[[nodiscard]] bool has_package_script(const std::string& name);
 /// What that tool adds to the variables of the script. Does not run the script.
 [[nodiscard]] word_list variables_of_package(const std::string& tool);
 

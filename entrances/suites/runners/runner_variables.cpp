@@ -1,11 +1,15 @@
 #include <entrances/suites/runners/runner_variables.hpp>
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <cstdlib>
+#include <cstring>
 #include <sstream>
 
 #include <entrances/suites/runners/runner.hpp>
 #include <partita/processes/program_start.hpp>
+#include <partita/text/encoding.hpp>
 #include <partita/text/list.hpp>
 
 namespace partita::engine::suites {
@@ -42,6 +46,18 @@ std::optional<std::string> value_in_trial(const std::string& name, const std::st
     return with_simulated_paths(joined(entries, ":"));
 }
 
+/// npm and Yarn repeat the user's `YARN_TOKEN` or `NPM_CONFIG_TOKEN` as `npm_config_token`.
+bool repeats_user_variable(const std::string& variable) {
+    const std::string prefix = "npm_config_";
+    if (!variable.starts_with(prefix)) return false;
+    const std::string setting = variable.substr(prefix.size(), variable.find('=') - prefix.size());
+    for (char** each = environ; *each != nullptr; ++each) {
+        const std::string name = lower_case(std::string_view(*each, std::strcspn(*each, "=")));
+        if (name == prefix + setting || name == "yarn_" + setting) return true;
+    }
+    return false;
+}
+
 }  // namespace
 
 word_list variables_added(const fs::path& environ_file, const tool_environment& tool) {
@@ -53,7 +69,7 @@ word_list variables_added(const fs::path& environ_file, const tool_environment& 
         const std::string name = variable.substr(0, sign);
         const auto begins_name = [&](const std::string& it) { return name.starts_with(it); };
         if (std::ranges::any_of(tool.own_prefixes, begins_name)) return false;
-        return std::ranges::count(of_shells, name) != 0 ||
+        return std::ranges::count(of_shells, name) != 0 || repeats_user_variable(variable) ||
                std::ranges::count(tool.variables + user_variables({name}), variable) != 0;
     });
     std::ranges::sort(added);

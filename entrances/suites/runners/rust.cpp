@@ -49,9 +49,9 @@ void add_rust_tests(listed_test program, const word_list& variables, const word_
     }
     const std::string prefix = program.name.empty() ? "" : program.name + "::";
     program.read_report = read_rust_report;
-    const std::string listing =
-        output_of(word_list{program.command.back()} + arguments + word_list{"--list"}, variables,
-                  program.directory);
+    // In the first place, the option cannot be taken for a filter.
+    const std::string listing = output_of(word_list{program.command.back(), "--list"} + arguments,
+                                          variables, program.directory);
     std::vector<listed_test> tests;
     for (const std::string& line : lines_in(listing)) {
         if (!line.ends_with(": test")) continue;
@@ -93,10 +93,14 @@ std::string link_to(const std::filesystem::path& build, const std::string& name)
     return link;
 }
 
-tool_environment cargo_environment(const word_list& variables) {
+std::string own_architecture() {
     utsname system{};
     uname(&system);
-    std::string target = "CARGO_TARGET_" + std::string(system.machine) + "_UNKNOWN_LINUX_";
+    return system.machine;
+}
+
+tool_environment cargo_environment(const word_list& variables) {
+    std::string target = "CARGO_TARGET_" + own_architecture() + "_UNKNOWN_LINUX_";
     for (char& each : target) each = static_cast<char>(std::toupper(each));
     return {.variables = variables + word_list{target + "GNU_RUNNER=" + keeper_name,
                                                target + "MUSL_RUNNER=" + keeper_name},
@@ -112,6 +116,22 @@ word_list start_of_program(const kept_program& program, const std::string& name)
 /// Further words are then arguments of the test programs.
 word_list with_program_arguments(const word_list& cargo) {
     return std::ranges::count(cargo, "--") != 0 ? cargo : cargo + word_list{"--"};
+}
+
+/// With cargo_environment(), it passes each test program to the keeper.
+word_list cargo_build_of(const word_list& cargo) {
+    // The variables cover only the targets of this computer, and `--config` overrides them.
+    word_list targets{"'cfg(all())'"};
+    if (without_option(cargo, "--config") != cargo) {
+        for (const char* const library : {"gnu", "musl"})
+            targets.push_back(own_architecture() + "-unknown-linux-" + library);
+    }
+    word_list words = with_program_arguments(cargo);
+    words.insert(std::ranges::find(words, "--") + 1, "--list");
+    for (const std::string& each : targets)
+        words =
+            with_options(words, {"--config", "target." + each + ".runner='" + keeper_name + "'"});
+    return words;
 }
 
 /// Adds it to `names`.
@@ -137,7 +157,7 @@ std::vector<built_program> build_rust_programs(const word_list& cargo, const wor
                                                const std::string& folder) {
     std::vector<built_program> programs;
     std::set<std::string> names;
-    const word_list build = with_program_arguments(cargo) + word_list{"--list"};
+    const word_list build = cargo_build_of(cargo);
     with_kept_programs(build, cargo_environment(variables), [&](const kept_program& program) {
         const word_list words =
             start_of_program(program, folder + "/bin/" + new_name_of(program, names));
@@ -169,7 +189,7 @@ bool is_cargo_test(const word_list& command) {
 
 test_suite list_cargo_test(const word_list& command) {
     const word_list user = with_program_arguments(command);
-    const word_list build = user + word_list{"--list"};
+    const word_list build = cargo_build_of(command);
     test_suite suite;
     std::vector<listed_test> examples;
     std::set<std::string> names;

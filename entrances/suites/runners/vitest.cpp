@@ -13,13 +13,14 @@ word_list with_vitest_plugin(const word_list& command,
                              const plugin_finder& path_of = absolute_plugin) {
     path_of("partita_protocol");
     const std::string reporter = path_of("partita_vitest");
-    return command + word_list{"--run", "--no-file-parallelism", vitest_coverage_off,
-                               "--reporter=default", "--reporter=" + reporter};
+    return with_options(command, {"--run", "--no-file-parallelism", vitest_coverage_off,
+                                  "--reporter=default", "--reporter=" + reporter});
 }
 
-word_list vitest_order(std::uint32_t order) {
-    if (order == 0) return {};
-    return {"--sequence.shuffle.tests", "--sequence.seed=" + std::to_string(order)};
+word_list with_vitest_order(const word_list& command, std::uint32_t order) {
+    if (order == 0) return command;
+    return with_options(without_option(command, "--sequence.seed"),
+                        {"--sequence.shuffle.tests", "--sequence.seed=" + std::to_string(order)});
 }
 
 }  // namespace
@@ -34,7 +35,7 @@ test_suite list_vitest(const word_list& command) {
                                           std::uint32_t order) {
         // Older versions begin a full name with a blank.
         const std::string pattern = "^ ?(" + joined_names(titles_of(tests), regex_for, "|") + ")$";
-        return command + word_list{"--run", "-t", pattern} + vitest_order(order);
+        return with_vitest_order(with_options(command, {"--run", "-t", pattern}), order);
     };
     test_suite suite{.tests = {}, .notes = {"the files of Vitest run one after the other"}};
     add_plugin_group(suite,
@@ -42,7 +43,7 @@ test_suite list_vitest(const word_list& command) {
                       .variables = variables,
                       .coverage_off = vitest_coverage_off,
                       .can_retry = true,
-                      .order_options = vitest_order,
+                      .with_order = with_vitest_order,
                       .own_command_of = own_command_of},
                      lists_of(with_vitest_plugin(command), variables).front());
     return suite;

@@ -66,6 +66,14 @@ class RunnerCase(SuiteCase):
         # Last, because it leaves files.
         self.assertNotEqual(subprocess.run(command, capture_output=True).returncode, 0)
 
+    def check_contained(self, *command, code=0):
+        """The tests of the command create the file `ran`, which only a trial may see."""
+        if code == 2:
+            self.partita("test", "--once", "--", *command, code=2)
+        else:
+            self.search("--once", "--no-save", "--", *command, code=code)
+        self.assertFalse(os.path.exists("ran"))
+
     def check_variables(self, command, *names):
         """The tests of the command run variables.awk. On Linux, they must get these names."""
         write("variables.awk", VARIABLES_SCRIPT)
@@ -81,7 +89,29 @@ class RunnerCase(SuiteCase):
         return self.search("--once", "--", *command, code=0)
 
 
+class Starters(RunnerCase):
+    def test_the_name_of_a_runner_may_be_a_mere_argument(self):
+        write("Makefile", "pytest jest:", "\ttouch ran")
+        write("run.sh", "touch ran")
+        write("run.js", 'require("fs").writeFileSync("ran", "");')
+        for each in "make pytest", "sh run.sh rspec", "node run.js --test", "node run.js jest":
+            with self.subTest(each):
+                self.check_contained(*each.split())
+
+    def test_the_tests_have_the_variables_of_the_tools_before_their_runner(self):
+        write("test_shop.py", "import os", "def test_buy(): assert os.environ['SHOP'] == 'open'")
+        tests = self.search("--once", "--", *"timeout 600 env SHOP=open /usr/bin/python3 -X utf8 -m"
+                            " pytest -- test_shop.py".split(), code=0)
+        self.assert_statuses(tests, {"test_shop.py::test_buy": "stable"})
+
+
 class Go(RunnerCase):
+    def test_a_program_that_would_start_the_tests_is_refused(self):
+        write("go.mod", "module shop", "go 1.19")
+        write("shop_test.go", 'package shop; import ("os"; "testing")',
+              'func TestAll(*testing.T) { os.Create("ran") }')
+        self.check_contained("go", "test", "-exec", "env", "./...", code=2)
+
     def test_the_tests_have_what_go_gives_them(self):
         write("go.mod", "module shop", "go 1.19")
         for each in "a", "b":
@@ -168,6 +198,21 @@ def test_euro(): assert state["currency"] == "EUR"
 
 
 class Cargo(RunnerCase):
+    def test_no_option_defeats_the_listing(self):
+        write("Cargo.toml", "[package]", 'name = "shop"', 'version = "0.1.0"',
+              "[[test]]", 'name = "own"', "harness = false")
+        write("src/main.rs", "fn main() {}", '#[test] fn buy() { std::fs::write("ran", ""); }')
+        write("tests/own.rs", 'fn main() { std::fs::write("ran", ""); }')
+        runner = f"target.{os.uname().machine}-unknown-linux-gnu.runner='env'"
+        self.check_contained("cargo", "test", "--offline", "--config", runner, "--", "--", "buy")
+
+    def test_a_test_may_compare_its_directory_with_a_compiled_path(self):
+        write("Cargo.toml", "[package]", 'name = "shop"', 'version = "0.1.0"')
+        write("src/main.rs", "fn main() {}", "#[test] fn other() {}", "#[test] fn here() {",
+              'assert!(std::env::current_dir().unwrap().as_os_str() == env!("CARGO_MANIFEST_DIR"))',
+              "}")
+        self.search("--", "cargo", "test", "--offline", code=0, trials=10)
+
     def test_the_contract(self):
         write("Cargo.toml", "[package]", 'name = "shop"', 'version = "0.1.0"', 'edition = "2021"')
         write("src/lib.rs", """
@@ -214,6 +259,12 @@ class Cargo(RunnerCase):
 
 
 class GoogleTest(RunnerCase):
+    def test_a_program_that_ignores_its_flags_runs_no_test(self):
+        write("shop.cpp", "#include <gtest/gtest.h>", 'TEST(Shop, Buy) { fopen("ran", "w"); }',
+              "int main() { testing::InitGoogleTest(); return RUN_ALL_TESTS(); }")
+        subprocess.run("g++ shop.cpp -lgtest -o shop".split(), check=True)
+        self.check_contained("./shop", code=2)
+
     def test_the_contract(self):
         write("shop.cpp", """#include <gtest/gtest.h>
 std::string currency = "EUR";
@@ -254,6 +305,20 @@ subdirs(sub)""")
         self.check(["ctest", "--output-on-failure", "--repeat", "until-pass:2"], None,
                    {**names, "pass more": "pass (1+1)"})
 
+    def test_no_option_defeats_the_listing(self):
+        write("CTestTestfile.cmake", "add_test(unit /bin/touch ran)")
+        write("script.cmake", "execute_process(COMMAND touch ran)")
+        self.check_contained("ctest", "--", "ran")
+        self.check_contained("ctest", "-S", "script.cmake", code=2)
+
+    def test_each_test_has_the_variables_of_a_preset(self):
+        write("build/CTestTestfile.cmake", "add_test(unit /usr/bin/printenv SHOP)")
+        write("CMakePresets.json", """{"version": 3,
+"configurePresets": [{"name": "a", "binaryDir": "build"}],
+"testPresets": [{"name": "a", "configurePreset": "a", "environment": {"SHOP": "open"}}]}""")
+        self.assert_statuses(self.search("--once", "--", "ctest", "--preset", "a", code=0),
+                             {"unit": "stable"})
+
     def test_tests_run_after_what_they_depend_on(self):
         write("CTestTestfile.cmake", """
 add_test(setup /bin/touch db)
@@ -289,6 +354,15 @@ set_tests_properties(unit PROPERTIES DEPENDS broken)""")
 
 
 class RSpec(RunnerCase):
+    def test_a_seed_in_the_file_of_options_fixes_the_order(self):
+        write("shop_spec.rb", 'RSpec.describe "shop" do', '  it("dollar") { $currency = "USD" }',
+              '  it("euro") { expect($currency).to be_nil }', "end")
+        for seed in range(1, 20):
+            write(".rspec", f"--seed {seed}")
+            if subprocess.run(["rspec", "shop_spec.rb"], capture_output=True).returncode == 0:
+                break
+        self.search("--", "rspec", "--", "shop_spec.rb", code=0, trials=10)
+
     def test_the_contract(self):
         write("spec/shop_spec.rb", f"""$currency = "EUR"
 RSpec.configure {{ |config| config.before(:suite) {{ $is_open = true }} }}
@@ -414,6 +488,12 @@ class %s {
             "<properties><configurationParameters>database = shop</configurationParameters>"
             "</properties>"), "STAGE")
 
+    def test_a_pom_cannot_run_the_tests_on_the_real_computer(self):
+        write("src/test/java/ShopTest.java", "public class ShopTest {",
+              '@org.junit.Test public void pass() { new java.io.File("ran").mkdir(); } }')
+        for each in "<forkCount>0</forkCount>", "<jvm>/usr/bin/java</jvm>":
+            self.check_contained(*maven_project([("junit", "junit", "4.x")], each), code=2)
+
     def test_a_setting_without_effect_is_named(self):
         write("src/test/java/ShopTest.java", "public class ShopTest {",
               "@org.junit.Test public void pass() {} }")
@@ -463,7 +543,8 @@ class NodeTest(JavaScriptCase):
         self.check(["node", "--test"], ["node", "--test", "--test-name-pattern=sleep"], names)
 
     def test_a_plain_script_runs_only_in_a_trial(self):
-        write("a.test.js", 'require("fs").writeFileSync("ran", "");')
+        write("a.test.js", "const test = (title, body) => body();",
+              'test("own", () => require("fs").writeFileSync("ran", ""));')
         self.assert_statuses(self.search("--once", "--", "node", "--test", code=0),
                              {"a.test.js": "stable"})
         self.assertFalse(os.path.exists("ran"))
@@ -507,6 +588,19 @@ class NewNode(JavaScriptCase):
         self.assert_statuses(self.search("--once", "--", *command, "a.test.js", code=1),
                              {"a.test.js::sign": "stable", "*": "always failing"})
 
+    def test_only_a_seed_of_the_user_is_fixed(self):
+        write("c.test.js", 'const {test} = require("node:test"); let isDollar;',
+              'test("euro", () => { if (isDollar) throw 1; });',
+              'test("dollar", () => { isDollar = true; });')
+        for option, status in ("randomize", "flaky"), ("random-seed=1", "always failing"):
+            tests = self.search("--no-save", "--", self.node, "--test", "--test-" + option,
+                                "c.test.js", code=1, trials=6)
+            self.assertEqual(tests["c.test.js::euro"]["status"], status)
+
+    def test_a_plain_script_is_not_loaded_to_list_a_shared_process(self):
+        write("c.test.js", 'require("fs").writeFileSync("ran", "");')
+        self.check_contained(self.node, "--test", "--test-isolation=none")
+
     def test_files_can_share_a_process(self):
         self.assert_statuses(
             self.search("--", self.node, "--test", "--test-isolation=none", code=0, trials=5),
@@ -514,6 +608,13 @@ class NewNode(JavaScriptCase):
 
 
 class Jest(JavaScriptCase):
+    def test_the_seed_reaches_the_tests_and_no_word_defeats_the_listing(self):
+        self.link_modules()
+        write("package.json", "{}")
+        write("a.test.js", 'test("a", () => expect(jest.getSeed()).toBe(7));',
+              'test("b", () => require("fs").writeFileSync("ran", ""));')
+        self.check_contained("npx", "jest", "--randomize", "--seed=7", "--", "a.test.js")
+
     def test_the_tests_have_what_npm_gives_them(self):
         self.link_modules()
         write("package.json", '{"version": "1.2.3", "scripts": {"test": "jest"}}')
@@ -531,6 +632,13 @@ class Jest(JavaScriptCase):
 
 
 class Vitest(JavaScriptCase):
+    def test_a_seed_is_accepted_and_no_word_defeats_the_listing(self):
+        self.link_modules()
+        write("a.test.mjs", 'import {test} from "vitest"; import fs from "node:fs";',
+              'test("a", () => {});', 'test("b", () => fs.writeFileSync("ran", ""));')
+        self.check_contained("npx", "vitest", "run", "--sequence.shuffle", "--sequence.seed=7",
+                             "--", "a.test.mjs")
+
     def test_a_file_runs_only_in_its_project(self):
         self.link_modules()
         write("vitest.config.mjs", "export default {test: {projects: ['a', 'b'].map((name) => (",

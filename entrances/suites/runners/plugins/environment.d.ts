@@ -2,12 +2,15 @@
 // with other builds of it.
 declare module "async_hooks";
 declare module "fs";
+declare module "module";
 declare module "node:url";
 declare module "path";
+declare module "url";
 declare module "vitest";
 
 declare const Buffer: any;
 declare const URL: any;
+declare const performance: any;
 declare const process: any;
 declare function require(name: string): any;
 declare namespace require {

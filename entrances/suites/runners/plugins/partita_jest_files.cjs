@@ -14,7 +14,8 @@ function canShuffle() {
 module.exports = class {
     /** @param {any} [options] */
     constructor(options) {
-        this.shuffles = Boolean(options?.globalConfig?.randomize);
+        const hasSeed = protocol.command.some((it) => /^--seed(=|$)/.test(it));
+        this.shuffles = Boolean(options?.globalConfig?.randomize) && !hasSeed;
     }
 
     /** @param {{path: string}[]} files @returns {{path: string}[]} */

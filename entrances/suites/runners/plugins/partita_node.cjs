@@ -4,6 +4,7 @@
 
 const {createHook} = require("async_hooks");
 const fs = require("fs");
+const path = require("path");
 
 const protocol = require("./partita_protocol.cjs");
 
@@ -52,11 +53,14 @@ async function runTest(test, run) {
 
 /** @type {object[]} */
 const tests = [];
+/** The first test is the parent of all others. @type {any} */
+let root;
 
 const hook = createHook({
     init(id, type, trigger, resource) {
         if (type !== "Test") return;
         hook.disable();
+        root = resource;
         let prototype = Object.getPrototypeOf(resource);
         while (kindOf(prototype) !== "Test") prototype = Object.getPrototypeOf(prototype);
         const run = prototype.run;
@@ -68,13 +72,39 @@ const hook = createHook({
     },
 });
 
-/** A file that does not use node:test is one test as a whole. @returns {boolean} */
-function isPlainScript() {
-    const call = /(?<![.\w])(test|it|describe|suite)(\.\w+)*\s*\(/;
-    // Unlike the method `test` of a pattern, that of a helper takes a title and more.
-    const method = /\.(test|it|describe|suite)(\.\w+)*\s*\([^()]*,/;
-    const text = fs.readFileSync(process.argv[1], "utf8");
-    return !text.includes("node:test") && !call.test(text) && !method.test(text);
+/**
+ * A file that does not use node:test is one test as a whole, whatever its functions are called.
+ * @param {string} entry @returns {boolean}
+ */
+function isPlainScript(entry) {
+    const files = new Set([entry]);
+    for (const file of files) {
+        const text = fs.readFileSync(file, "utf8");
+        if (/(require|import|from)[\s(]*["'`]node:test["'`]/.test(text)) return false;
+        for (const [, name] of text.matchAll(/(?:require|import|from)[\s(]*["'](\.[^"']*)["']/g)) {
+            const stem = path.resolve(path.dirname(file), name).replace(/\.js$/, "");
+            const imported = ["", ".js", ".cjs", ".mjs", ".ts", "/index.js", "/index.ts"]
+                                 .map((it) => stem + it)
+                                 .find((it) => fs.existsSync(it) && fs.statSync(it).isFile());
+            if (imported !== undefined) files.add(imported);
+        }
+    }
+    return true;
+}
+
+/** Without isolation, the runner loads each file itself. A plain script is then empty. */
+function skipPlainScripts() {
+    const {registerHooks} = /** @type {any} */ (require("module"));
+    const {pathToFileURL} = require("url");
+    registerHooks?.({
+        load(/** @type {string} */ url, /** @type {any} */ context, /** @type {any} */ next) {
+            const entry = root?.entryFile;
+            return entry && url === pathToFileURL(fs.realpathSync(entry)).href &&
+                    isPlainScript(entry) ?
+                {format: "module", source: "", shortCircuit: true} :
+                next(url, context);
+        },
+    });
 }
 
 hook.enable();
@@ -85,5 +115,6 @@ if (protocol.isListing) {
         process.exitCode = 0;
     });
     // Loading it would run that test on the real computer.
-    if (!isRunner && isPlainScript()) process.exit();
+    if (!isRunner && isPlainScript(process.argv[1])) process.exit();
+    if (isRunner) skipPlainScripts();
 }

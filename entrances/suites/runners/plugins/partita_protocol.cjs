@@ -70,6 +70,10 @@ const listed = (file, titles) => ({
 const isListing = listFile !== undefined;
 const command = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
 
+// The runner loads this file before any process that it starts.
+if (isListing && !process.env.NODE_TEST_CONTEXT && !fs.existsSync(listFile + ".variables"))
+    fs.writeFileSync(listFile + ".variables", fs.readFileSync("/proc/self/environ"));
+
 module.exports = {
     isListing,
     observes,

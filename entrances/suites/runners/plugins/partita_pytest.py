@@ -163,18 +163,24 @@ def pytest_collection_finish(session: Any) -> None:
     if not LIST_FILE:
         return
     option = session.config.option
-    shuffles = (mixes_tests or getattr(option, "random_order_enabled", False)
+    # pytest-random-order marks a seed that it has drawn.
+    is_drawn = str(getattr(option, "random_order_seed", "")).startswith("default:")
+    shuffles = (mixes_tests or (getattr(option, "random_order_enabled", False) and is_drawn)
                 or (getattr(option, "randomly_reorganize", False) and not has_fixed_seed))
     with open(LIST_FILE, "a", encoding="utf-8") as file:
         json.dump({"command": command(), "paths": session.config.args, "can_shuffle": 1,
                    "checks_coverage": int(bool(getattr(option, "cov_source", None))),
                    "shuffles": int(bool(shuffles)),
                    "tests": [listed(it) for it in session.items]}, file)
+    with open("/proc/self/environ", "rb") as own, open(LIST_FILE + ".variables", "wb") as copy:
+        copy.write(own.read())
 
 
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtestloop(session: Any) -> Iterator[None]:
-    if not LIST_FILE and not SELECTED:
+    if LIST_FILE:
+        session.items.clear()  # another plug-in may have a loop that ignores --collect-only
+    elif not SELECTED:
         # A collection would otherwise touch, and so copy, all pages of the snapshot.
         gc.freeze()
         if FIXTURES:

@@ -47,11 +47,13 @@ module Partita
       tests = examples.map { |it| { name: name_of(it), title: it.full_description.strip } }
       config = RSpec.configuration
       is_random = config.ordering_registry.fetch(:global).is_a?(RSpec::Core::Ordering::Random)
-      is_fixed = COMMAND.any? { |it| it.match?(/\A(--seed|(--order=)?rand(om)?:)/) }
+      # By the command, a file of options or SPEC_OPTS.
+      is_fixed = config.ordering_manager.instance_variable_get(:@seed_forced)
       entry = { command: COMMAND, tests: tests, can_shuffle: 1,
                 shuffles: is_random && !is_fixed ? 1 : 0,
                 order: is_random && is_fixed ? config.seed : 0 }
       File.write(LIST_FILE, "#{JSON.generate(entry)}\n", mode: "a")
+      File.binwrite("#{LIST_FILE}.variables", File.binread("/proc/self/environ"))
       skip_exit_hooks
     end
 

@@ -35,7 +35,10 @@ export default class {
         }
         if (!protocol.isListing) return;
         for (const each of [vitest, ...vitest.projects]) each.config.testNamePattern = /(?!)/;
-        const shuffles = Number(Boolean(vitest.config.sequence.shuffle));
+        // Unless the user has set a seed, it is the time at which Vitest has read its settings.
+        const {shuffle, seed} = vitest.config.sequence;
+        const isDrawn = seed >= Math.floor(performance.timeOrigin) && seed <= Date.now();
+        const shuffles = Number(Boolean(shuffle) && (seed === undefined || isDrawn));
         protocol.list({command: protocol.command, can_shuffle: 1, shuffles});
     }
 
