@@ -67,8 +67,9 @@ generates this page from the table that the simulator uses.
 | refused | fails with the error in the note |
 
 A trial that fails after a program has used the missing part of a row marked **gap** is
-inconclusive, unless the undisturbed trial does the same and holds. A call that is not listed is a
-gap too. No other row changes a verdict.
+inconclusive, unless the undisturbed trial does the same and holds. No other row changes a verdict.
+A call or an option that is not listed is refused. That is a gap only if Linux 5.10 knows it, which
+is the release that a program sees.
 )";
 
 std::string table_row(const call_support& row) {

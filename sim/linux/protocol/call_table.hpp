@@ -9,7 +9,7 @@
 
 /// The table of everything that a program can ask of the guest kernel, with its level of support.
 /// The guest kernel dispatches by it; `doctor` and the manual print it. Anything without a row is
-/// refused and is a gap.
+/// refused, and is a gap if Linux 5.10 knows it.
 namespace partita::protocol {
 
 enum class row_family : std::uint8_t {

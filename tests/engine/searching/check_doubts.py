@@ -40,7 +40,7 @@ class Gaps(ClusterCase):
         self.run_restart(self.server("", GAP + "; sys.exit(1)"), code=4)
 
     def test_every_gap_before_the_failure_must_be_survived(self) -> None:
-        other = "ctypes.CDLL(None).syscall(999); sys.exit(1)"
+        other = "ctypes.CDLL(None).prctl(25); sys.exit(1)"
         self.run_restart(self.server(GAP, other), code=4)
 
     def test_a_gap_is_not_survived_if_the_undisturbed_trial_fails(self) -> None:

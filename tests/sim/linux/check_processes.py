@@ -46,9 +46,18 @@ class Kernel(Case):
         self.assertEqual(len(set(numbers)), 3)
         self.assertEqual(self.printed(file, *self.RESTART), numbers)
 
-    def test_an_unknown_call_fails_and_is_named(self) -> None:
-        report = self.doctor("assert ctypes.CDLL(None).syscall(500) == -1", code=4)
-        self.assertIn("system call 500", str(report["gaps"]))
+    def test_an_unknown_option_fails_and_is_named(self) -> None:
+        report = self.doctor("assert ctypes.CDLL(None).prctl(25) == -1", code=4)
+        self.assertIn("prctl 25", str(report["gaps"]))
+
+    def test_what_is_newer_than_the_simulated_linux_fails_and_is_no_gap(self) -> None:
+        # mseal, PR_GET_AUXV, F_DUPFD_QUERY, FS_IOC_GETFSUUID, SO_PEERPIDFD, TCP_AO_INFO, AF_MCTP
+        report = self.doctor("""libc = ctypes.CDLL(None)
+link = libc.socket(2, 1, 0)
+assert {libc.syscall(462), libc.prctl(0x41555856), libc.fcntl(0, 1027, 0),
+        libc.ioctl(0, 0x80111500, 0), libc.setsockopt(link, 1, 77, b"1111", 4),
+        libc.setsockopt(link, 6, 40, b"1111", 4), libc.socket(45, 2, 0)} == {-1}""")
+        self.assertEqual(report["gaps"], [])
 
     def test_a_loop_that_polls_is_paused_and_reported(self) -> None:
         report = self.doctor("end = time.time() + 1\nwhile time.time() < end: pass")
