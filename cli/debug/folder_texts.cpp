@@ -21,6 +21,29 @@ namespace {
 // ---- scripts -----------------------------------------------------------------------------------
 // A text of the user appears only as a quoted word, and never in a comment.
 
+/// A server of a trial listens on all addresses, often without a password. So each script begins by
+/// running itself again in a network that has only loopback. The user and the rights stay the same.
+constexpr std::string_view own_network = R"sh(
+# The programs get a network of their own, which no other computer can reach.
+case $PARTITA_NETWORK in
+own | shared) ;;
+*)
+    user= drop=
+    if ! unshare --net true 2>/dev/null; then
+        user='--map-current-user --keep-caps' drop='setpriv --inh-caps=-all --ambient-caps=-all'
+    fi
+    if ! unshare --net $user true; then
+        echo 'This needs unshare(1). Set PARTITA_NETWORK=shared to use the real network.' >&2
+        exit 125
+    fi
+    echo "To join the network: nsenter -t $$ -n${user:+ -U --preserve-credentials}" >&2
+    PARTITA_NETWORK=own exec unshare --net $user sh -c \
+        'PATH=$PATH:/usr/sbin:/sbin ip link set lo up; exec "$@"' sh $drop sh "$0" "$@"
+    ;;
+esac
+
+)sh";
+
 constexpr std::string_view script_start = R"sh(here=$(cd "$(dirname "$0")" && pwd -P) || exit 125
 scratch=$(mktemp -d) && scratch=$(cd "$scratch" && pwd -P) || exit 125
 trap 'chmod -R u+rwx "$scratch"; rm -rf "$scratch"' EXIT
@@ -58,7 +81,8 @@ std::string script_command(const logged_job& job, const std::string& file) {
 }
 
 std::string commands_script(const command_shell::session& session) {
-    std::string text = "#!/bin/sh\n# The operations, in order. $HOME is the working directory.\n";
+    std::string text = "#!/bin/sh\n# The operations, in order. $HOME is the working directory.\n" +
+                       std::string(own_network);
     for (const std::string& each : session.commands) {
         const bool names_directory = each.find(simulated_directory()) != std::string::npos;
         text += (names_directory ? "work=$HOME; eval " + script_word(each) : each) + "\n";
@@ -77,8 +101,8 @@ std::string check_script(const folder_facts& facts) {
     std::string text =
         "#!/bin/sh\n"
         "# check.sh [DIRECTORY [INPUT]]: runs the command on a copy of files/, or of DIRECTORY.\n"
-        "# Exits with the code of the command, or with 125 if it cannot make the copy.\n" +
-        std::string(script_start) + "input=${2:-" +
+        "# Exits with the code of the command, or with 125 if it cannot start it.\n" +
+        std::string(own_network).append(script_start) + "input=${2:-" +
         (input_of(check).empty() ? "/dev/null" : "$here/input.txt") + "}\n" +
         "exec <\"$input\"\n"
         "cp -a -- \"${1:-$here/files}/.\" \"$work\" && cd \"$work\" || exit 125\n";
@@ -108,7 +132,7 @@ std::string reproduction_script(const reproduction& plan) {
         "check.sh\n"
         "# on the result. Exits with the code of check.sh, or with 125 if the fault did not "
         "happen.\n" +
-        std::string(script_start) +
+        std::string(own_network).append(script_start) +
         "cp -a \"$here/before/.\" \"$work\" && cd \"$work\" || exit 125\n" + strace_command(fault) +
         " \\\n    " + script_command(plan.job, "before-commands.sh") + " \\\n    <" +
         (input_of(plan.job).empty() ? "/dev/null" : "\"$here/before-input.txt\"") +
@@ -210,9 +234,9 @@ std::string ending_text(const logged_job& check, bool fails) {
     return std::string(
                "The command itself does not fail in the simulation: the failure is in what it "
                "returns to its clients. `expected.txt` has what it prints. ") +
-           (check.input.empty()
-                ? "A server keeps running, so query it from another terminal, and then stop it."
-                : "It reads their requests from `input.txt`.");
+           (check.input.empty() ? "A server keeps running, so join its network in another "
+                                  "terminal, query it, and then stop it."
+                                : "It reads their requests from `input.txt`.");
 }
 
 std::string check_section(const folder_facts& facts) {
@@ -292,7 +316,8 @@ std::string readme_text(const folder_facts& facts) {
         prose("Partita, a simulator, has run the unchanged program and injected the fault." +
               model +
               " This folder needs only Linux and the program. Partita has not run the scripts "
-              "on Linux.") +
+              "on Linux. They use `unshare` and `ip` to give the programs a network of their own, "
+              "and print the command that joins it.") +
         code_block(wrapped(facts.because, 0));
     std::string findings;
     for (const std::string& each : disk_paragraphs(facts.story, facts.hosts))

@@ -147,7 +147,7 @@ class FolderCase(ReviewCase):
     def script(self, name: str) -> tuple[int, str]:
         result = subprocess.run(["sh", f"bug/{name}"], stdout=subprocess.PIPE, text=True,
                                 stderr=subprocess.STDOUT, timeout=60)
-        return result.returncode, result.stdout
+        return result.returncode, result.stdout.partition("\n")[2]  # the first names its network
 
 
 class Folders(FolderCase):
@@ -165,6 +165,12 @@ class Folders(FolderCase):
         self.assertEqual(sorted(os.listdir("bug/files")), ["n", "n.new", "next.sh"])
         self.assertEqual(pathlib.Path("bug/expected.txt").read_text(), "1\n")
         self.assertEqual(self.script("check.sh"), (0, "1\n"))
+
+    def test_the_scripts_have_only_loopback(self) -> None:
+        self.identifiers("n")
+        write("bug/files/next.sh", "PATH=$PATH:/usr/sbin; ip -o link show up | cut -d ' ' -f 2",
+              f"[ $(readlink /proc/self/ns/net) != '{os.readlink('/proc/self/ns/net')}' ]")
+        self.assertEqual(self.script("check.sh"), (0, "lo:\n"))
 
     def test_a_temporary_file_stays_if_a_command_needs_it(self) -> None:
         self.assertIn("files/_root/", self.identifiers("/tmp/partita-n"))
