@@ -155,18 +155,6 @@ void translate_nodes(maelstrom_arguments& args) {
     if (first == 0 && !first_id) first_id = "0";
 }
 
-/// Replaces an isolation level that has no checker with the strongest one that it implies.
-void translate_level(maelstrom_arguments& args) {
-    std::optional<std::string>& level = args.parameters["consistency"];
-    // The two differ only in predicates, which these workloads lack.
-    if (level == "repeatable-read") level = "serializable";
-    if (level != "read-atomic" && level != "monotonic-atomic-view" && level != "cursor-stability")
-        return;
-    args.notes.push_back(*level +
-                         " has no checker; only read-committed, which it implies, is checked");
-    level = "read-committed";
-}
-
 double rate_of(const maelstrom_arguments& args) {
     constexpr double rate_usual = 5;
     constexpr double rate_min = 0.01;
@@ -318,7 +306,6 @@ int run_search(const session& invocation, const maelstrom_arguments& args,
 
 int run_maelstrom(const session& invocation, maelstrom_arguments args) {
     translate_nodes(args);
-    translate_level(args);
     translate_latency(args);
     note_ignored_options(args);
     translate_parameters(args);

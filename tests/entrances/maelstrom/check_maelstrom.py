@@ -300,13 +300,18 @@ class Options(CommandCase):
         for options, nodes, has_requests in [
                 ("--nodes n1", 1, True), ("--nodes n0,n1 --rate 0", 2, False),
                 ("--nemesis partition --nemesis-interval 3 --test-count 5 --log-net-send", 3, True),
-                ("-w txn-list-append --consistency-models read-atomic", 3, True)]:
+                ("-w txn-list-append --consistency-models read-committed", 3, True)]:
             with self.subTest(options):
                 trials = 12 if "--nemesis" in options else 3  # a named kind must have acted
                 report = self.search(
                     f"--bin stored.py --trials {trials} --no-load {options} lin-kv lin-kv")
                 successes = sum(each["ok"] for each in report["tested"]["commands"].values())
                 self.assertEqual((report["bounds"]["nodes"], successes > 0), (nodes, has_requests))
+
+    def test_a_level_without_a_checker_is_refused(self) -> None:
+        for level in "read-atomic", "monotonic-atomic-view", "cursor-stability", "repeatable-read":
+            self.assertIn("read-committed", self.partita(
+                f"maelstrom -w txn-list-append --bin stored.py --consistency-models {level}", 2))
 
     def test_the_time_limit_ends_a_search_that_holds(self) -> None:
         report = self.search("-w broadcast --bin gossip.py --time-limit 1 --trials 1000000000 "
