@@ -75,8 +75,6 @@ result<cluster_layout> build_layout(std::vector<cluster_line> lines, const std::
         .and_then([&] { return builder.containers.find_images(path, builder.directory()); })
         .and_then([&] { return apply_until(keyword_stage::machines); })
         .and_then([&] {
-            for (std::string& each : builder.containers.remarks_on_age(builder.directory()))
-                builder.layout.remarks.push_back(std::move(each));
             find_templates_in_images(builder, has_workload);
             return apply_until(keyword_stage::settings);
         })

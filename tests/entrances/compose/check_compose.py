@@ -212,11 +212,12 @@ class Searches(ComposeCase):
         project = self.project(services, **{"x-partita": {"first-start": {"web": "on"}}})
         self.assertIn('first-start: {web: "off"}', self.text("explore", project, *search, code=1))
 
-    def test_an_image_that_is_older_than_its_files_has_a_note(self):
+    def test_an_image_that_is_older_than_its_files_is_not_tested(self):
         project = self.project({"web": {"image": self.image(), "build": {"context": "web"},
                                         "command": ["httpd", "-f"]}})
         write("web/start.sh", "exit 1")
-        self.assertIn("is older than web/start.sh", self.text("explore", project, "--trials=3"))
+        # Without a Dockerfile, it cannot be built again.
+        self.assertIn("is older than web/start.sh", self.text("explore", project, code=2))
         os.utime("web/start.sh", (0, 0))
         self.assertNotIn("is older", self.text("explore", project, "--trials=3"))
 

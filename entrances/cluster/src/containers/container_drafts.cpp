@@ -1,10 +1,8 @@
 #include "container_drafts.hpp"
 
 #include <algorithm>
-#include <set>
 
 #include <partita/text/encoding.hpp>
-#include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
@@ -74,18 +72,6 @@ result<void> container_drafts::find_images(const std::string& path, const std::s
         draft.settings.stop_signal = *draft.stop_signal;
     }
     return {};
-}
-
-std::vector<std::string> container_drafts::remarks_on_age(const std::string& directory) const {
-    std::set<std::string> remarks;  // replicas have the same
-    for (const auto& [name, draft] : drafts_) {
-        if (const auto file =
-                images::newer_file_of_build(*draft.settings.image, draft.source, directory)) {
-            remarks.insert("the image " + legible(draft.source.reference) + " is older than " +
-                           legible(*file) + ", so it may lack your changes; build it again");
-        }
-    }
-    return {remarks.begin(), remarks.end()};
 }
 
 result<word_list> container_drafts::main_command(const std::string& host, const cluster_line& line,

@@ -44,9 +44,6 @@ class container_drafts {
     /// Call after all lines. `path` is that of the cluster file.
     [[nodiscard]] result<void> find_images(const std::string& path, const std::string& directory);
 
-    /// A sentence for each image that is older than its build's files. Requires: find_images().
-    [[nodiscard]] std::vector<std::string> remarks_on_age(const std::string& directory) const;
-
     /// The words of the line after the machine's entrypoint, or the command of its image. Unless
     /// it is null, `other_image` takes the place of that.
     [[nodiscard]] result<word_list> main_command(const std::string& host, const cluster_line&,

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,6 +18,11 @@ namespace partita::images {
 /// Returns the image that the name has in its registry. If that cannot be reached, returns the one
 /// that it had last, or refuses.
 [[nodiscard]] shared_image pulled_image(const std::string& name);
+
+/// For a source with both a reference and a build: the newest file of the build's context, if that
+/// is newer than the image.
+[[nodiscard]] std::optional<std::string> newer_file_of_build(const image&, const image_source&,
+                                                             const std::string& directory);
 
 /// An image that is built from a directory.
 class image_build {

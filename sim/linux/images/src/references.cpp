@@ -83,17 +83,31 @@ shared_image image_at_hand(const std::string& reference, const std::filesystem::
     return result;
 }
 
+/// A search of an image that lacks the user's changes would say nothing about them.
+shared_image up_to_date(shared_image named, const image_source& source,
+                        const std::filesystem::path& directory) {
+    const auto file = newer_file_of_build(*named, source, directory);
+    if (!file) return named;
+    const result<shared_image> built = guarded([&] {
+        const image_build build(source.build, directory);
+        const shared_image present = build.earlier_result();
+        return present ? present : build.run();
+    });
+    if (!built) refuse("it is older than " + legible(*file) + ", and " + built.error().message);
+    return *built;
+}
+
 /// With a name and a build, the order is that of Compose: an engine, a registry, the build.
 shared_image image_from(const image_source& source, const std::filesystem::path& directory) {
     const bool is_named = !source.reference.empty();
     if (shared_image present = is_named ? image_at_hand(source.reference, directory) : nullptr)
-        return present;
+        return up_to_date(std::move(present), source, directory);
     if (source.build.empty()) return pulled_image(source.reference);
     const image_build build(source.build, directory);
     if (shared_image present = build.earlier_result()) return present;
     if (!is_named) return build.run();
     const result<shared_image> pulled = guarded([&] { return pulled_image(source.reference); });
-    return pulled ? *pulled : build.run();
+    return pulled ? up_to_date(*pulled, source, directory) : build.run();
 }
 
 /// `found_images_variable` has a line `KEY DIRECTORY` for each image, with an escaped directory.

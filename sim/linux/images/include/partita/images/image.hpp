@@ -62,11 +62,6 @@ struct image_source {
 [[nodiscard]] result<std::shared_ptr<const image>> find_image(const image_source&,
                                                               const std::string& directory);
 
-/// For a source with both a reference and a build: the newest file of the build's context, if that
-/// is newer than the image.
-[[nodiscard]] std::optional<std::string> newer_file_of_build(const image&, const image_source&,
-                                                             const std::string& directory);
-
 /// The variable through which a twin learns the images of the process that has started it.
 inline constexpr const char* found_images_variable = "PARTITA_FOUND_IMAGES";
 
