@@ -399,9 +399,9 @@ campaign_results empty_results(const campaign& campaign, const campaign_shard& s
 
 /// Requires: its number is greater than all others.
 void add_outcome(campaign_results& all, unit_outcome outcome) {
-    for (const auto& [path, digest] : outcome.inputs) {
-        if (all.inputs.try_emplace(path, digest).first->second != digest)
-            throw failure(escaped(path) + " has changed while the campaign ran");
+    for (const auto& each : outcome.inputs) {
+        if (all.inputs.insert(each).first->second != each.second && !is_listing(each))
+            throw failure(escaped(each.first) + " has changed while the campaign ran");
     }
     merge(all.learned, outcome.learned);
     add_unit(all, std::move(outcome.unit), {outcome.found.begin(), outcome.found.end()});
@@ -431,6 +431,7 @@ void run_units(const session& invocation, const campaign& campaign, const campai
                const std::function<void(unit_outcome)>& on_outcome) {
     const working_directory within(campaign.directory);
     input_recorder inputs(campaign.directory);
+    inputs.record_names();
     for (const std::uint64_t number : units_of(shard, campaign.units)) {
         if (progress.is_finished(number)) continue;
         const auto send = [&](unit_outcome outcome, bool is_checkpoint) {

@@ -44,6 +44,8 @@ unit_progress::unit_progress(partita::engine::resume_file& file,
         inputs.insert(stored.inputs.begin(), stored.inputs.end());
         replace(std::move(stored));
     }
+    // The log of the command that was killed must not cost its progress.
+    std::erase_if(inputs, partita::engine::is_listing);
     if (!partita::engine::changed_input(inputs, directory)) return;
     file.rewind();
     outcomes_.clear();

@@ -45,8 +45,9 @@ std::map<std::string, std::string> joined_inputs(const std::vector<named_results
         for (const auto& [path, digest] : each.results.inputs) {
             const named_results* const first = readers.emplace(path, &each).first->second;
             std::string& earlier = digests.emplace(path, digest).first->second;
-            // That file lists all libraries of a computer. Those in use have their own digests.
-            if (earlier != digest && path != "/etc/ld.so.cache")
+            // That file lists all libraries of a computer, and `DIRECTORY/*` all names there. The
+            // files in use have their own digests.
+            if (earlier != digest && path != "/etc/ld.so.cache" && !path.ends_with('*'))
                 refuse(each, "tested a different " + escaped(path) + " than " + first->name);
             earlier = std::min(earlier, digest);
         }

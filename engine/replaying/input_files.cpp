@@ -36,13 +36,42 @@ bool is_regular_input(const std::string& path, const struct stat& status) {
            (::statfs(path.c_str(), &system) != 0 || system.f_type != PROC_SUPER_MAGIC);
 }
 
+/// With `partita test > log`, a runner that looks at each file of its directory sees that one too.
+bool is_own_output(const std::string& path) {
+    struct stat file {};
+    if (::stat(path.c_str(), &file) != 0 || !S_ISREG(file.st_mode)) return false;
+    return std::ranges::any_of(std::array{STDOUT_FILENO, STDERR_FILENO}, [&](int descriptor) {
+        struct stat output {};
+        return ::fstat(descriptor, &output) == 0 && output.st_dev == file.st_dev &&
+               output.st_ino == file.st_ino;
+    });
+}
+
+constexpr std::string_view names_mark = "*";
+constexpr const char* missing_digest = "missing";
+
+/// Leaves out what a search writes: a corpus, the results of a shard and their progress.
+std::string digest_of_names(const std::filesystem::path& directory) {
+    std::error_code error;
+    if (!exists(symlink_status(directory, error))) return missing_digest;
+    std::set<std::string> names;
+    for (const auto& each : std::filesystem::directory_iterator(directory, error)) {
+        const std::string name = each.path().filename();
+        if (name != ".partita" && !name.ends_with(".db") && name.find(".db-") == name.npos &&
+            !name.ends_with(".progress") && !is_own_output(each.path()))
+            names.insert(name);
+    }
+    return to_hex(name_hash(joined({names.begin(), names.end()}, "/")));
+}
+
 /// Follows links. Times and owners differ between copies of a project, so they are left out.
 std::string digest_of_file(const std::filesystem::path& path, bool masks_secrets = true) {
     constexpr std::size_t block_bytes = 1 << 20;
     // The digest of a small file would confirm a guess of the password in it.
     constexpr off_t masked_bytes_max = 16 << 10;
     struct stat status {};
-    if (::stat(path.c_str(), &status) != 0) return "missing";
+    if (path.filename() == names_mark) return digest_of_names(path.parent_path());
+    if (::stat(path.c_str(), &status) != 0) return missing_digest;
     std::error_code no_link;
     if (!is_regular_input(path, status))
         return "no regular file" + std::filesystem::read_symlink(path, no_link).string();
@@ -89,18 +118,12 @@ std::string take_field(std::string_view& log) {
     return text;
 }
 
-/// With `partita test > log`, a runner that looks at each file of its directory sees that one too.
-bool is_own_output(const std::string& path) {
-    struct stat file {};
-    if (::stat(path.c_str(), &file) != 0 || !S_ISREG(file.st_mode)) return false;
-    return std::ranges::any_of(std::array{STDOUT_FILENO, STDERR_FILENO}, [&](int descriptor) {
-        struct stat output {};
-        return ::fstat(descriptor, &output) == 0 && output.st_dev == file.st_dev &&
-               output.st_ino == file.st_ino;
-    });
-}
-
 }  // namespace
+
+bool is_listing(const input_files::value_type& entry) {
+    return std::filesystem::path(entry.first).filename() == names_mark &&
+           entry.second != missing_digest;
+}
 
 std::string stamp_of(const std::string& path) {
     struct stat status {};
@@ -117,6 +140,7 @@ input_recorder::input_recorder(const std::filesystem::path& directory)
     outer_ = std::exchange(input_listener, [this](std::string_view path) {
         if (!logged_.contains(path)) append(path, stamp_of(std::string(path)));
     });
+    outer_for_names_ = std::exchange(names_listener, nullptr);
     outer_for_images_ =
         std::exchange(image_file_listener, [this](std::string_view file, std::string_view path) {
             if (!logged_.contains(file)) append(file, std::string(path));
@@ -125,8 +149,15 @@ input_recorder::input_recorder(const std::filesystem::path& directory)
 
 input_recorder::~input_recorder() {
     input_listener = std::move(outer_);
+    names_listener = std::move(outer_for_names_);
     image_file_listener = std::move(outer_for_images_);
     ::close(log_);
+}
+
+void input_recorder::record_names() {
+    names_listener = [](std::string_view path) {
+        report_input(std::string(path).append("/").append(names_mark));
+    };
 }
 
 /// An entry is a path and its stamp, each followed by a null byte. One write keeps it in one piece.

@@ -21,6 +21,9 @@ namespace partita::engine {
 /// project, unless the two have only the root in common. A copy of the project has the same paths.
 using input_files = std::map<std::string, std::string>;
 
+/// Whether the entry is one of input_recorder::record_names() for a directory that exists.
+[[nodiscard]] bool is_listing(const input_files::value_type&);
+
 /// Changes whenever the file is written or replaced. Much cheaper than a digest.
 [[nodiscard]] std::string stamp_of(const std::string& path);
 
@@ -33,6 +36,10 @@ class input_recorder {
     ~input_recorder();
     input_recorder(const input_recorder&) = delete;
     input_recorder& operator=(const input_recorder&) = delete;
+
+    /// Also records where a new file would change a trial: `PATH/*` for each path of the project
+    /// that is missing or has been listed. Its digest is that of the names there.
+    void record_names();
 
     /// Returns the files that trials have first read since the last call. Throws failure if one has
     /// changed since a trial read it.
@@ -58,6 +65,7 @@ class input_recorder {
     std::map<std::string, std::string> stamps_;  ///< of the files taken, by absolute path
     std::multimap<std::string, std::string> image_files_;
     std::function<void(std::string_view)> outer_;
+    std::function<void(std::string_view)> outer_for_names_;
     std::function<void(std::string_view, std::string_view)> outer_for_images_;
 };
 

@@ -39,6 +39,7 @@ bool has_parameters_of(const application& app, const schedule& base, const sched
                                                           loop_search_parameter,
                                                           "docker-rules",
                                                           "new-addresses",
+                                                          "ipv6-localhost",
                                                           "logs",
                                                           "limits",
                                                           "calls",

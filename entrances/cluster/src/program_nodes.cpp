@@ -111,6 +111,7 @@ application with_program_parameters(application app) {
          {"limits", "off", "print harmless differences from Linux", {"off", "on"}},
          {"sync-time", "1ms", "how long a thread waits for each sync of the disk"},
          {"async-io", "on", "off: the machines refuse native AIO and io_uring", {"on", "off"}},
+         {"ipv6-localhost", "on", "off: outside a container, localhost lacks ::1", {"on", "off"}},
          {"random-instructions",
           "seeded",
           "real: instructions such as rdrand are not replaced",
@@ -207,7 +208,8 @@ application with_programs(application app) {
     app.minor_messages = {"tcp_ack"};
     app.detail_parameter = "calls";
     app.limits_parameter = "limits";
-    app.former_defaults = {{"disk", "posix"}, {"sync-time", "0s"}, {"async-io", "off"}};
+    app.former_defaults = {
+        {"disk", "posix"}, {"sync-time", "0s"}, {"async-io", "off"}, {"ipv6-localhost", "off"}};
     return app;
 }
 
@@ -235,6 +237,7 @@ void apply_settings(const settings& parameters, program& target) {
     target.traces_calls = parameters.is("calls", "on");
     target.disk = parameters.is("disk", "posix") ? disk_model::posix : disk_model::ext4;
     target.has_async_io = parameters.is("async-io", "on");
+    target.has_ipv6_localhost = parameters.is("ipv6-localhost", "on");
     target.controls_instructions = parameters.is("random-instructions", "seeded");
     target.has_docker_rules = parameters.is(docker_rules_parameter, "on");
     target.is_patient = parameters.is(loop_search_parameter, "late");

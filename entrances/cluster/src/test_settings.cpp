@@ -10,6 +10,7 @@ namespace partita::detail {
 std::vector<parameter> test_parameters() {
     return {
         {std::string(directory_parameter), "none", "where the program starts"},
+        {"real-directory", "off", "on: the project has its real path", {"off", "on"}},
         {std::string(body_parameter), "none",
          "threads have sites only after it has written this text"},
         {std::string(late_seed_parameter), "0", "changes the random bytes from then on"},
@@ -37,6 +38,7 @@ void apply_test_settings(const settings& parameters, program& target) {
         if (!parameters.is(each, "none")) target.selection = parameters.value(each);
     }
     target.has_report_symbols = parameters.is(report_symbols_parameter, "on");
+    target.has_real_directory = parameters.is("real-directory", "on");
     target.has_work_time = parameters.is(work_time_parameter, "on");
     if (!parameters.is(today_parameter, "none") &&
         parameters.is(date_parameter, start_date_text(usual_start_date)))

@@ -44,6 +44,8 @@ struct configure {
     std::uint8_t has_report_symbols = 0;     ///< in the reports of a sanitizer
     std::uint8_t has_selection = 0;          ///< see selection_file
     std::uint8_t has_work_time = 0;          ///< see guest/tasks/work_time.hpp
+    std::uint32_t has_ipv6_localhost = 0;
+    std::uint32_t has_real_directory = 0;  ///< `working_directory` is only a link to the real path
 };
 
 /// One for each host, in the order of their numbers. Data: its name and its aliases, each followed
@@ -272,7 +274,8 @@ struct limit_reached {
 /// The programs depend on a file of the real machine. Data: its absolute path.
 struct input_used {
     static constexpr record_kind kind = machine_record(21);
-    std::uint8_t is_read = 0;  ///< otherwise only its name was looked up
+    std::uint8_t is_read = 0;      ///< otherwise only its name was looked up
+    std::uint8_t is_of_names = 0;  ///< it is in the project, and is missing or has been listed
 };
 
 /// Data: a message that a process has written to `message_file`, or a piece of a long one.

@@ -88,6 +88,14 @@ class Shards(ProjectCase):
         pathlib.Path("project/other").touch()
         self.assertNotIn("up to date", self.shard(1))
 
+    def test_run_again_after_a_new_file_that_only_a_recovery_looks_for(self) -> None:
+        script("project/recovery.sh", "[ -e extra ]; ls parts; :")
+        pathlib.Path("project/parts").mkdir()
+        self.shard(1)
+        for name, matters in ("other", False), ("extra", True), ("parts/new", True):
+            pathlib.Path("project", name).touch()
+            self.assertEqual("up to date" not in self.shard(1), matters, name)
+
     def test_that_prove_nothing_do_not_pass(self) -> None:
         with open("project/a.cluster", "a") as file:
             file.write("setup a: false\n")

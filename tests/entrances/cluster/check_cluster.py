@@ -352,7 +352,8 @@ class Storing(ClusterCase):
         for name in ("landmarks", "files", "processor", "architecture", "search-path"):
             self.assertTrue(copy["inputs"].pop(name))
         self.assertEqual(copy["inputs"], {"cluster": file.read_text(), "disk": "ext4",
-                                          "sync-time": "1ms", "async-io": "on"})
+                                          "sync-time": "1ms", "async-io": "on",
+                                          "ipv6-localhost": "on"})
         self.assertNotIn("has changed", self.text("replay", entry, code=1))
         write(str(file), "app processes", "node: cat")
         for target in entry, exported:
@@ -430,7 +431,7 @@ class Verdicts(ClusterCase):
 
 class Doctor(ClusterCase):
     def test_all_gaps_are_reported_in_one_run(self) -> None:
-        report = self.doctor(GAP + "ctypes.CDLL(None).syscall(999)", code=4)
+        report = self.doctor(GAP + "ctypes.CDLL(None).prctl(25)", code=4)
         self.assertEqual((report["verdict"], len(report["gaps"])), ("unsupported", 2))
         self.assertIn("msgget", report["levels"]["refused"])
         self.assertIn("msgget", report["rows"])

@@ -24,6 +24,11 @@ class SystemFiles(Case):
         self.assertEqual(self.printed(file, "sleep 1", *POWER_LOSS, "sleep 1"),
                          ["4400 1000 127.0.0.9 other 1"] * 2)
 
+    def test_localhost_has_both_addresses_unless_a_schedule_is_older(self) -> None:
+        command = "--", "python3", "-c", "import socket; socket.getaddrinfo('localhost', 1, 10)"
+        self.partita("run", *command)
+        self.partita("run", "--set=ipv6-localhost=off", *command, code=1)
+
     def test_another_user_only_reads_them(self) -> None:
         self.partita("run", "--", "sh", "-c", "test -r /etc/passwd && ! test -w /etc/passwd")
 

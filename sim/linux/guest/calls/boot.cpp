@@ -197,6 +197,8 @@ void configure_machine(const protocol::configure& settings, std::string_view hom
     machine().is_patient = settings.is_patient != 0;
     machine().has_selection = settings.has_selection != 0;
     machine().has_report_symbols = settings.has_report_symbols != 0;
+    machine().has_ipv6_localhost = settings.has_ipv6_localhost != 0;
+    machine().has_real_directory = settings.has_real_directory != 0;
     machine().has_work_time = settings.has_work_time != 0;
     machine().controls_instructions = settings.controls_instructions != 0;
     machine().user = settings.user;

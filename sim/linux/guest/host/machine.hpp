@@ -68,6 +68,8 @@ struct machine_settings {
     long memory_bytes_max = 0;  ///< 0: memory is not measured
     bool is_debugged = false;
     bool has_async_io = false;
+    bool has_ipv6_localhost = false;
+    bool has_real_directory = false;   ///< see protocol::configure
     bool has_docker_resolver = false;  ///< see protocol::docker_rules
     bool refuses_rings = false;
     bool has_selection = false;

@@ -160,7 +160,8 @@ std::string hosts_file() {
     for (const named_host& host : named_hosts()) {
         if (host.is_in_file) text += dotted_decimal(host.address) + "\t" + host.name + "\n";
     }
-    return text + "::1\tip6-localhost ip6-loopback\n";
+    return text + (machine().has_ipv6_localhost ? "::1\tlocalhost " : "::1\t") +
+           "ip6-localhost ip6-loopback\n";
 }
 
 std::string resolver_file() {

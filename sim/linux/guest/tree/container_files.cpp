@@ -92,8 +92,10 @@ class container_files final : public file_system {
     result<std::vector<listed_entry>> list(const std::string& path) override {
         const mount_point& mount = *mount_at(path);
         std::vector<listed_entry> entries;
-        if (mount.source == mount_source::computer)
+        if (mount.source == mount_source::computer) {
+            report_names(real_path(path));
             entries = TRY(list_real_directory(real_path(path)));
+        }
         auto directory = mount.source == mount_source::image ? find_in_index(mount, path) : -ENOENT;
         for (std::string_view block = directory.ok()
                                           ? index_block(mount, directory->header.children)
@@ -147,6 +149,7 @@ class container_files final : public file_system {
         struct stat status {};
         const long error =
             real(SYS_newfstatat, AT_FDCWD, original.c_str(), &status, AT_SYMLINK_NOFOLLOW);
+        if (error == -ENOENT) report_names(original);
         if (error != 0) return error == -EACCES || error == -ENOTDIR ? -ENOENT : error;
         send(protocol::input_used{}, original);
         unsigned mode = status.st_mode | S_IWUSR;

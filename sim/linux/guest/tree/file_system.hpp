@@ -99,6 +99,8 @@ long open_bytes(std::string_view);
 /// The names and types in a directory of the real machine, without `.`, `..` and Partita's
 /// own files. Empty if it does not exist.
 result<std::vector<listed_entry>> list_real_directory(const std::string& original);
+/// Reports that a path of the project is missing or has been listed, so a new file would matter.
+void report_names(const std::string& original);
 /// Gives an image the size of a regular file, or the target of a link, of the real machine.
 long describe_real_file(inode& image, const std::string& original, const struct stat&);
 

@@ -35,10 +35,14 @@ bool is_visible(std::string_view path, std::string_view original, unsigned type)
     return !original.starts_with("/run/") || type == S_IFDIR || type == S_IFLNK;
 }
 
-/// The real working directory is a link to the simulated one, so that its files have one inode.
+/// The working directory, as getcwd() returns it.
+std::string_view shown_home() {
+    return machine().has_real_directory ? machine().real_home : protocol::working_directory;
+}
+
+/// Its other paths are links to that one, so that its files have one inode.
 bool is_link_to_home(std::string_view path, std::string_view original) {
-    return original == machine().real_home && path != protocol::working_directory &&
-           !has_mount_within(original);
+    return original == machine().real_home && path != shown_home() && !has_mount_within(original);
 }
 
 /// The name in the directory that leads to the working directory, if there is one.
@@ -80,7 +84,7 @@ class overlay final : public file_system {
             return substituted_image(original, it->second);
         if (is_link_to_home(path, original)) {
             inode_pointer link = make_image(path, image_attributes(S_IFLNK | ACCESSPERMS));
-            link->link_target = protocol::working_directory;
+            link->link_target = shown_home();
             return link;
         }
         // Its real attributes differ between copies of a project.
@@ -93,11 +97,12 @@ class overlay final : public file_system {
         if (is_mount_point && (error != 0 || !S_ISDIR(status.st_mode)))
             return make_image(path, image_attributes(S_IFDIR | S_ISVTX | ACCESSPERMS));
         // What the real user may not look up is missing, as it is on other machines.
+        if (error == -ENOENT && is_within(path, shown_home())) report_names(original);
         if (error != 0) return error == -EACCES ? -ENOENT : error;
         if (!is_visible(path, original, status.st_mode & S_IFMT)) return -ENOENT;
         // These count even if they are not opened: a link selects another file, a program may test
         // for a directory, and an interpreter may read its cache of a source instead of the source.
-        if (S_ISLNK(status.st_mode) || is_within(path, protocol::working_directory))
+        if (S_ISLNK(status.st_mode) || is_within(path, shown_home()))
             send(protocol::input_used{}, original);
         inode_pointer image = make_image(path, attributes_of(status));
         TRY(describe_real_file(*image, original, status));
@@ -114,7 +119,8 @@ class overlay final : public file_system {
             if (file.compare(0, slash, path) == 0)
                 entries.push_back({file.substr(slash + 1), DT_REG});
         }
-        if (is_scratch_directory(original) && path != protocol::working_directory) return entries;
+        if (is_scratch_directory(original) && path != shown_home()) return entries;
+        if (is_within(path, shown_home())) report_names(original);
         for (const listed_entry& each : TRY(list_real_directory(original))) {
             if (next != each.name) add_listed(path, each, entries);
         }
@@ -171,6 +177,10 @@ result<std::vector<listed_entry>> list_real_directory(const std::string& origina
         }
     }
     return entries;
+}
+
+void report_names(const std::string& original) {
+    send(protocol::input_used{.is_of_names = 1}, original);
 }
 
 long describe_real_file(inode& image, const std::string& original, const struct stat& status) {

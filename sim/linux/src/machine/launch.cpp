@@ -261,7 +261,9 @@ std::string configuration_records(const program& target, const machine_files& fi
                             .has_async_io = target.has_async_io,
                             .has_report_symbols = target.has_report_symbols,
                             .has_selection = !target.selection.empty(),
-                            .has_work_time = target.has_work_time},
+                            .has_work_time = target.has_work_time,
+                            .has_ipv6_localhost = target.has_ipv6_localhost,
+                            .has_real_directory = target.has_real_directory},
         files.project().native());
     records += host_records(target.hosts, self, 0);
     if (!target.start_directory.empty())

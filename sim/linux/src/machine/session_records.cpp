@@ -97,6 +97,10 @@ void process_actor::session::apply_to_machine(context& self, const protocol::rec
         if (!is_killed(next.as<protocol::program_message>().job))
             reports_.add(self, next, node_->resources());
     } else if (next.is<protocol::input_used>()) {
+        if (next.as<protocol::input_used>().is_of_names != 0) {
+            if (names_listener) names_listener(next.data);
+            return;
+        }
         if (log_) log_->add_input(next.data);
         detail::report_real_file(std::string(next.data));
         if (next.as<protocol::input_used>().is_read != 0)

@@ -107,6 +107,10 @@ struct program {
     bool is_patient = false;
     /// Whether its other processes run on when the first one exits. In a container they never do.
     bool keeps_children = false;
+    bool has_ipv6_localhost =
+        true;  ///< /etc/hosts also has `::1` for it, as a container's always has
+    /// It sees `directory` under its real path, so its trials depend on where the project is.
+    bool has_real_directory = false;
 };
 
 /// The real file or directory that a path of the program's machine shows at first. It need not
