@@ -8,6 +8,7 @@
 #include <set>
 #include <variant>
 
+#include <entrances/suites/runners/ctest_presets.hpp>
 #include <entrances/suites/runners/runner.hpp>
 #include <partita/text/encoding.hpp>
 #include <partita/text/failure.hpp>
@@ -25,7 +26,7 @@ struct ctest_project {
     std::string timeout;  ///< of --timeout; may be empty
     bool is_parallel = false;
     /// Its variables and its time limit are not in the list, so only ctest can run a test.
-    bool has_preset = false;
+    std::optional<ctest_execution> preset;
     std::map<std::string, word_list> dependencies;  ///< by the name of each listed test
 
     /// ctest adds the fixtures of a test by itself, but not what it only depends on.
@@ -77,10 +78,12 @@ ctest_project ctest_project_of(const word_list& command) {
         project.command = user_variables({"CTEST_PARALLEL_LEVEL"});
     }
     const word_list options = ctest_options_in(command);
+    project.preset = ctest_preset_in(options);
+    if (project.preset)
+        project.is_parallel = project.preset->is_parallel.value_or(project.is_parallel);
     for (std::size_t index = 0; index < options.size(); ++index) {
         const std::string& word = options[index];
         const std::string next = index + 1 < options.size() ? options[index + 1] : "";
-        project.has_preset = project.has_preset || word.starts_with("--preset");
         if (word == "--timeout") project.timeout = next;
         if (word.starts_with("-j") || word.starts_with("--parallel"))
             project.is_parallel = word != "-j1" && next != "1";
@@ -197,7 +200,7 @@ test_suite ctest_suite(const json_reader& root, const word_list& command) {
     for (const json_reader& each : enabled_ctests(root, *project)) {
         const std::string& name = each["name"].text();
         listed_test& test = tests.emplace_back(
-            project->has_preset ? whole : plain_ctest(each, project->timeout).value_or(whole));
+            project->preset ? whole : plain_ctest(each, project->timeout).value_or(whole));
         if (test.command.empty()) {
             test.command = launch_of({.names = {name}}).command;
             test.body = ": " + name;
@@ -207,9 +210,13 @@ test_suite ctest_suite(const json_reader& root, const word_list& command) {
         if (const int use = ++uses[name]; use > 1) test.name += " (" + std::to_string(use) + ")";
     }
     test_suite suite;
+    const ctest_execution preset = project->preset.value_or(ctest_execution{});
+    // No option overrides it, and a retry would hide each failure of a search.
+    if (preset.retries == true) add_ignored_setting(suite, "ctest", "the preset", "repeat");
     // Only its newer versions take a seed for a random order.
-    const bool shuffles = std::ranges::count(command, "--schedule-random") != 0 &&
-                          without_option(command, "--schedule-random-seed") == command;
+    const bool shuffles =
+        (preset.shuffles == true || std::ranges::count(command, "--schedule-random") != 0) &&
+        without_option(command, "--schedule-random-seed") == command;
     add_group(suite, std::move(tests), whole,
               {.launch_of = launch_of,
                .own_command_of =

@@ -315,7 +315,11 @@ subdirs(sub)""")
         write("build/CTestTestfile.cmake", "add_test(unit /usr/bin/printenv SHOP)")
         write("CMakePresets.json", """{"version": 3,
 "configurePresets": [{"name": "a", "binaryDir": "build"}],
-"testPresets": [{"name": "a", "configurePreset": "a", "environment": {"SHOP": "open"}}]}""")
+"testPresets": [{"name": "a", "configurePreset": "a", "environment": {"SHOP": "open"}},
+    {"name": "b", "hidden": true, "execution": {"repeat": {"mode": "until-pass", "count": 2}}},
+    {"name": "c", "inherits": ["a", "b"], "execution": {"jobs": 2, "scheduleRandom": true}}]}""")
+        self.assert_statuses(self.search("--once", "--", "ctest", "--preset=c", code=4),
+                             {"unit": "stable", "repeat": "not supported"})
         self.assert_statuses(self.search("--once", "--", "ctest", "--preset", "a", code=0),
                              {"unit": "stable"})
 

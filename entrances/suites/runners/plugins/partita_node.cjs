@@ -2,7 +2,7 @@
 // its whole name. Each of its tests is an asynchronous resource, so a hook finds their class.
 "use strict";
 
-const {createHook} = require("async_hooks");
+const {createHook, executionAsyncResource} = require("async_hooks");
 const fs = require("fs");
 const path = require("path");
 
@@ -53,14 +53,11 @@ async function runTest(test, run) {
 
 /** @type {object[]} */
 const tests = [];
-/** The first test is the parent of all others. @type {any} */
-let root;
 
 const hook = createHook({
     init(id, type, trigger, resource) {
         if (type !== "Test") return;
         hook.disable();
-        root = resource;
         let prototype = Object.getPrototypeOf(resource);
         while (kindOf(prototype) !== "Test") prototype = Object.getPrototypeOf(prototype);
         const run = prototype.run;
@@ -96,9 +93,10 @@ function isPlainScript(entry) {
 function skipPlainScripts() {
     const {registerHooks} = /** @type {any} */ (require("module"));
     const {pathToFileURL} = require("url");
+    const root = executionAsyncResource();  // the parent of all tests has loaded this file
     registerHooks?.({
         load(/** @type {string} */ url, /** @type {any} */ context, /** @type {any} */ next) {
-            const entry = root?.entryFile;
+            const entry = root.entryFile;
             return entry && url === pathToFileURL(fs.realpathSync(entry)).href &&
                     isPlainScript(entry) ?
                 {format: "module", source: "", shortCircuit: true} :

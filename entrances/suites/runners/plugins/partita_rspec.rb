@@ -9,7 +9,8 @@ module Partita
   LIST_FILE = ENV.delete("PARTITA_LIST")
   OBSERVES = ENV.delete("PARTITA_OBSERVE")
   OPTIONS = defined?(Bundler) ? ["-rbundler/setup"] : []
-  COMMAND = [RbConfig.ruby, *OPTIONS, $PROGRAM_NAME, *ARGV].freeze
+  ARGUMENTS = ARGV.dup.freeze
+  COMMAND = [RbConfig.ruby, *OPTIONS, $PROGRAM_NAME, *ARGUMENTS].freeze
   OUTPUT = $stdout.dup.tap { |it| it.sync = true }
 
   class << self
@@ -43,12 +44,16 @@ module Partita
       end
     end
 
+    # In the command, a file of options or SPEC_OPTS.
+    def seed_option?
+      RSpec::Core::ConfigurationOptions.new(ARGUMENTS.dup).options[:order].to_s.include?(":")
+    end
+
     def write_list
       tests = examples.map { |it| { name: name_of(it), title: it.full_description.strip } }
       config = RSpec.configuration
       is_random = config.ordering_registry.fetch(:global).is_a?(RSpec::Core::Ordering::Random)
-      # By the command, a file of options or SPEC_OPTS.
-      is_fixed = config.ordering_manager.instance_variable_get(:@seed_forced)
+      is_fixed = seed_option?
       entry = { command: COMMAND, tests: tests, can_shuffle: 1,
                 shuffles: is_random && !is_fixed ? 1 : 0,
                 order: is_random && is_fixed ? config.seed : 0 }
