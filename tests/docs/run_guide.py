@@ -45,8 +45,6 @@ PLOTS = pathlib.Path(__file__).resolve().parents[2] / "docs/plots"
 EFFECTS = re.compile(r"^effects .*(?:\n {11}.*)*", re.MULTILINE)
 # On that page, a fault that outlasts the tests is drawn only on some processors.
 RARE_MESSAGE = "           message: e2e did not end\n"
-# OVSDB's timeouts follow the size of ld.so.cache, and so do the disk errors before its failure.
-EXCUSES = re.compile(r"^excused .*(?:\n {11}.*)*", re.MULTILINE)
 VERDICT = re.compile(r"^(?:verdict|property|kind|flaky|fixed):.*", re.MULTILINE)
 
 
@@ -70,8 +68,6 @@ def comparable(output, path):
         output = "\n".join(VERDICT.findall(output))
     if path.match(PAGE_WITH_STATIC_PROGRAMS):
         output = EFFECTS.sub("effects", output).replace(RARE_MESSAGE, "")
-    if path.name == "README.md":
-        output = EXCUSES.sub("", output)
     # A count decides whether its noun has a plural.
     return re.sub(r"s\b", "", NUMBER.sub("0", output)).split()
 
