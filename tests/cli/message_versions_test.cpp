@@ -74,6 +74,71 @@ TEST(message_versions, may_differ_in_trailing_fields_and_in_nothing_else) {
     }
 }
 
+namespace present {
+enum class door : std::uint8_t { open };
+enum class lamp : std::uint8_t { on };
+struct report {
+    std::variant<door, lamp> state;
+};
+PARTITA_MESSAGE(report, state)
+}  // namespace present
+namespace newer {
+enum class door : std::uint8_t { open };
+enum class lamp : std::uint8_t { on };
+struct report {
+    std::variant<door, lamp> state;
+    int floor = 0;
+};
+PARTITA_MESSAGE(report, state, floor)
+}  // namespace newer
+namespace swapped {
+struct report {
+    std::variant<present::lamp, present::door> state;
+};
+PARTITA_MESSAGE(report, state)
+}  // namespace swapped
+
+struct porter {
+    using accepts = messages<present::report>;
+    static void on_message(context& self, const present::report& it) {
+        self.reply(self.caller(), it);
+    }
+};
+
+template <typename Report>
+response run_report(fiber_context& self, const command&) {
+    const auto reply =
+        self.call<present::report>(actor_id::named(node_id("n1"), "porter"), Report{}, 10s);
+    return reply ? response::ok() : response::unknown("timeout");
+}
+
+TEST(message_versions, differ_if_the_enums_of_a_variant_have_changed_places) {
+    const application app =
+        define_application("porter")
+            .on_start([](node& here, const settings&) { here.spawn<porter>("porter"); })
+            .command({.usage = "newer", .run = run_report<newer::report>})
+            .command({.usage = "swapped", .run = run_report<swapped::report>})
+            .workload({"n2 newer", "n2 swapped"});
+    const schedule input = undisturbed(app);
+    cli::cluster_venue cluster(app, input, 30s);
+    cluster.start();
+    for (const outcome& each : {drive(app, input, cluster), run(app, input)}) {
+        EXPECT_EQ(each.history.at(0).response, response::ok());
+        EXPECT_EQ(each.violation.value().kind, "another layout");
+    }
+}
+
+TEST(message_versions, agree_with_a_node_that_announces_no_names_of_enums) {
+    const auto without_names = [](const message_type&) -> const detail::message_layout& {
+        const message_type& own = message_type_of<present::report>;
+        static const detail::message_layout layout{static_cast<std::uint32_t>(own.layout(own)[0])};
+        return layout;
+    };
+    message_type old = message_type_of<present::report>;
+    old.layout = without_names;
+    EXPECT_TRUE(detail::match_layouts(old, message_type_of<present::report>).is_readable);
+}
+
 struct tree {
     std::variant<std::monostate, int, older::payment> value;
     std::deque<std::tuple<bool, std::string>> marks;

@@ -37,6 +37,13 @@ std::vector<const message_type*> members_of(const message_type& type) {
     return it->second.members;
 }
 
+/// Compares two elements of a message_layout. Names that are unknown agree with any.
+bool is_same_field(std::uint64_t one, std::uint64_t other) {
+    if (one >> detail::layout_digest_bits != 0 && other >> detail::layout_digest_bits != 0)
+        return one == other;
+    return static_cast<std::uint32_t>(one) == static_cast<std::uint32_t>(other);
+}
+
 }  // namespace
 
 const message_type* find_message_type(std::uint64_t hash) {
@@ -54,7 +61,9 @@ const message_type* find_message_type(std::uint64_t hash, const detail::message_
     const auto it = registry.groups.find(hash);
     if (it == registry.groups.end()) return nullptr;
     for (const message_type* each : it->second.members) {
-        if (each->layout != nullptr && each->layout(*each) == layout) return each;
+        if (each->layout != nullptr &&
+            std::ranges::equal(each->layout(*each), layout, is_same_field))
+            return each;
     }
     return nullptr;
 }
@@ -63,7 +72,7 @@ detail::layout_match detail::match_layouts(const message_type& sent, const messa
     if (sent.layout == nullptr) return {};
     const message_layout& present = sent.layout(sent);
     const message_layout& expected = own.layout(own);
-    const auto [one, other] = std::ranges::mismatch(present, expected);
+    const auto [one, other] = std::ranges::mismatch(present, expected, is_same_field);
     return {.is_readable = one == present.end() || other == expected.end(),
             .has_more = present.size() > expected.size(),
             .fields = present.size() < expected.size() ? present.size() : SIZE_MAX};

@@ -71,6 +71,8 @@ void frame_writer::announce(send_queue& queue, const message_type& type) {
     entry->second = type.layout(type);
     // PARTITA_MESSAGE allows fewer fields than a name has room for.
     control(queue, frame_kind::type_name, encode_type_name(layout_announcement(type)));
+    if (const auto names = type_names_announcement(type))
+        control(queue, frame_kind::type_name, encode_type_name(*names));
 }
 
 /// Replaces the payload by its size and its compressed form, if that is shorter.

@@ -1,10 +1,12 @@
 #include "protocol/type_table.hpp"
 
+#include <algorithm>
 #include <deque>
 #include <map>
 #include <mutex>
 #include <set>
 #include <string>
+#include <vector>
 
 namespace partita::detail {
 namespace {
@@ -27,6 +29,18 @@ struct foreign_type : message_type {
 /// No name of a type begins with it.
 constexpr char announcement_mark = '#';
 using hash_and_layout = std::pair<std::uint64_t, message_layout>;
+/// The content of an announcement: one half of each element of a layout.
+using hash_and_digests = std::pair<std::uint64_t, std::vector<std::uint32_t>>;
+
+std::string announcement_of(std::uint64_t hash, const message_layout& layout, int shift) {
+    hash_and_digests content{hash, {}};
+    for (const std::uint64_t each : layout)
+        content.second.push_back(static_cast<std::uint32_t>(each >> shift));
+    payload bytes;
+    partita::encode(bytes, content);
+    return announcement_mark +
+           std::string(reinterpret_cast<const char*>(bytes.bytes().data()), bytes.size());
+}
 
 constexpr std::size_t placeholders_max = 20'000;
 constexpr std::size_t undeclared_channels_max = 4'096;
@@ -90,10 +104,14 @@ void add_type_name(std::string_view name) {
 }
 
 std::string layout_announcement(const message_type& type) {
-    payload bytes;
-    partita::encode(bytes, hash_and_layout{type.hash, type.layout(type)});
-    return announcement_mark +
-           std::string(reinterpret_cast<const char*>(bytes.bytes().data()), bytes.size());
+    return announcement_of(type.hash, type.layout(type), 0);
+}
+
+std::optional<std::string> type_names_announcement(const message_type& type) {
+    const message_layout& layout = type.layout(type);
+    const auto has_names = [](std::uint64_t field) { return field >> layout_digest_bits != 0; };
+    if (std::ranges::none_of(layout, has_names)) return std::nullopt;
+    return announcement_of(~type.hash, layout, layout_digest_bits);
 }
 
 bool announced_types::is_announcement(std::string_view name) {
@@ -102,10 +120,21 @@ bool announced_types::is_announcement(std::string_view name) {
 
 bool announced_types::add(std::string_view announcement, bool is_client) {
     constexpr std::size_t types_max = 4'096;
-    hash_and_layout key;
+    hash_and_digests content;
     if (types_.size() > types_max ||
-        !partita::decode(std::as_bytes(std::span(announcement).subspan(1)), key))
+        !partita::decode(std::as_bytes(std::span(announcement).subspan(1)), content))
         return false;
+    const auto& [hash, digests] = content;
+    hash_and_layout key{hash, message_layout(digests.begin(), digests.end())};
+    if (const auto earlier = find(~hash)) {  // these are its upper halves
+        const message_layout& lower = earlier->layout(*earlier);
+        if (lower.size() != digests.size()) return false;
+        key.first = ~hash;
+        for (std::size_t index = 0; index < lower.size(); ++index) {
+            key.second[index] =
+                key.second[index] << layout_digest_bits | static_cast<std::uint32_t>(lower[index]);
+        }
+    }
     const message_type* type = find_message_type(key.first, key.second);
     if (type == nullptr && is_client) {
         types_[key.first] = std::make_shared<foreign_type>(*temporary_type(key.first), key.second);

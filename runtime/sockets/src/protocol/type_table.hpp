@@ -24,6 +24,9 @@ void add_type_name(std::string_view name);
 /// Announces the layout of the following messages of this type. It travels as the name of a type,
 /// which a node of release 0.5 ignores. Requires: the type has a layout.
 [[nodiscard]] std::string layout_announcement(const message_type&);
+/// Follows that with the upper halves of the layout, if it has any. It has the complement of the
+/// type's hash, so a node of release 0.6 takes it for the layout of a type that is never sent.
+[[nodiscard]] std::optional<std::string> type_names_announcement(const message_type&);
 
 /// The types of the messages on one connection, as their sender has announced them.
 class announced_types {

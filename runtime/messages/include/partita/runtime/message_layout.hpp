@@ -10,9 +10,12 @@
 
 namespace partita::detail {
 
-/// A digest of the name and the type of each field. Nodes exchange these, so the digests must stay
-/// the same in all later releases.
-using message_layout = std::vector<std::uint32_t>;
+/// Two digests for each field. Nodes exchange these, so they must stay the same in all later
+/// releases. The lower half covers the name and the type of the field. The upper half covers the
+/// names of types that differ in nothing else, such as two enums of a variant. It is 0 if the field
+/// has none, or if its sender is of release 0.6.
+using message_layout = std::vector<std::uint64_t>;
+inline constexpr int layout_digest_bits = 32;
 
 /// Collects the layout of one message.
 class field_digester {
@@ -22,18 +25,32 @@ class field_digester {
     /// Describes a part of the current field, or a whole field if there is no current one.
     void add_part(std::string_view name, describer);
     void add_word(std::string_view word, std::uint64_t number = 0);
+    /// Counts only within a part that has no name. Scopes count only where two names need them.
+    void add_type_name(std::string_view name);
+    /// `signature` is a result of signature_of().
+    void add_enum_name(std::string_view signature);
     /// The result is never freed.
     [[nodiscard]] static const message_layout& build(describer);
 
    private:
+    void end_field();
+
     message_layout fields_;
     std::uint64_t digest_ = 0;
+    std::vector<std::string_view> type_names_;  // of the current field
+    bool is_unnamed_ = false;                   // only its position identifies the current part
     struct open_part;
     const open_part* open_ = nullptr;  // the innermost
 };
 
 template <typename T>
 void describe_layout(field_digester&);
+
+/// The compiler's text for this function, which ends in `T = NAME]`.
+template <typename T>
+[[nodiscard]] constexpr const char* signature_of() {
+    return static_cast<const char*>(__PRETTY_FUNCTION__);
+}
 
 /// Two alternatives of a variant may differ in nothing else.
 template <typename T>
@@ -67,11 +84,13 @@ concept has_elements = requires(const T& value) {
 template <typename T>
 void describe_layout(field_digester& out) {
     if constexpr (described<T> && std::is_default_constructible_v<T>) {
+        out.add_type_name(description_of<T>.name);
         T value{};
         for_each_field(value, [&out](std::string_view name, const auto& member) {
             out.add_part(name, &describe_layout<std::remove_cvref_t<decltype(member)>>);
         });
     } else if constexpr (std::is_enum_v<T>) {
+        out.add_enum_name(signature_of<T>());
         describe_scalar<std::underlying_type_t<T>>(out);
     } else if constexpr (std::is_arithmetic_v<T>) {
         describe_scalar<T>(out);
