@@ -48,10 +48,11 @@ struct node_pending {
     std::uint64_t local = 0;
     std::uint64_t sent = 0;
     std::uint64_t received = 0;
-    std::uint64_t lost = 0;  ///< included in `sent`
+    std::uint64_t lost = 0;         ///< included in `sent`
+    bool has_late_message = false;  ///< a fault has delayed it, and it is not due yet
     bool operator==(const node_pending&) const = default;
 };
-PARTITA_MESSAGE(node_pending, timers, local, sent, received, lost)
+PARTITA_MESSAGE(node_pending, timers, local, sent, received, lost, has_late_message)
 
 struct node_address {
     std::string name;

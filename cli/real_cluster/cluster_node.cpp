@@ -132,8 +132,10 @@ class cluster_node final : private node_control_port {
     void attach(node& local) {
         node_ = &local;
         nemesis_.attach(local);
-        local.hooks().install_post(
-            "nemesis", [this](direction, const envelope&, const envelope*) { report_sites_met(); });
+        local.hooks().install_post("nemesis", [this](direction, const envelope&, const envelope*) {
+            end_of_delays_ = nemesis_.end_of_added_time();
+            report_sites_met();
+        });
         (void)local.on_up([this](node_id peer) { report_peer(peer, true); });
         (void)local.on_down([this](node_id peer, std::string_view) { report_peer(peer, false); });
     }
@@ -285,9 +287,15 @@ class cluster_node final : private node_control_port {
     void report_pending() {
         const auto left = socket_node_.load()->pending();
         const auto counts = socket_node_.load()->count();
+        // The application's own hooks may delay messages indefinitely.
+        const bool is_delaying = time_point(steady_now() - epoch_.load()) < end_of_delays_.load();
         reporter_.send(node_report::pending,
-                       node_pending{left.timers, left.messages, counts.messages_sent,
-                                    counts.messages_received, counts.messages_shed});
+                       node_pending{.timers = left.timers,
+                                    .local = left.messages,
+                                    .sent = counts.messages_sent,
+                                    .received = counts.messages_received,
+                                    .lost = counts.messages_shed,
+                                    .has_late_message = left.delayed != 0 && is_delaying});
     }
 
     // ---- nemesis environment ----
@@ -334,8 +342,9 @@ class cluster_node final : private node_control_port {
     node* node_ = nullptr;
     std::atomic<bool> crashed_ = false;
     std::atomic<socket_node*> socket_node_{nullptr};
-    std::atomic<time_point> epoch_{time_point{}};  // on the steady clock; 0 until `go`
-    time_point last_time_ = config_.start_time;    // used by the node's thread
+    std::atomic<time_point> epoch_{time_point{}};          // on the steady clock; 0 until `go`
+    time_point last_time_ = config_.start_time;            // used by the node's thread
+    std::atomic<time_point> end_of_delays_{time_point{}};  // that the nemesis has added
     std::map<std::tuple<node_id, std::uint64_t, std::uint64_t>, std::uint64_t> ordinals_;
     std::uint64_t syncs_ = 0;     // in all incarnations
     std::vector<bool> reported_;  // by deviation: the parent knows that its site was reached

@@ -98,11 +98,14 @@ void cluster_venue::settle() {
     nemesis_.settle();
     for (cluster_member& each : members_) each.order(frame_of(node_order::settle));
     await_done();
-    const time_point limit = later(steady_now(), application_.bounds.settle_max);
+    time_point limit = later(steady_now(), application_.bounds.settle_max);
     equal_polls_ = 0;
     while (steady_now() < limit && !end_) {
         quiescent_ = reaches_quiescence();
         if (quiescent_) return;
+        // As in simulation, the nodes have all of settle_max after a late message.
+        if (std::ranges::any_of(poll_nodes(), &node_pending::has_late_message))
+            limit = later(steady_now(), application_.bounds.settle_max);
         run_for(poll_interval);
         if (limit - steady_now() < application_.bounds.settle_max / 2 && !release_one())
             (void)nemesis_.restart_oldest();

@@ -285,6 +285,14 @@ void node_thread::cancel_timer(timer_id timer) {
     std::make_heap(timers_.begin(), timers_.end());
 }
 
+std::size_t node_thread::delayed_pending() const {
+    return static_cast<std::size_t>(std::ranges::count_if(timers_, [&](const pending_timer& each) {
+        const auto it = timer_envelopes_.find(each.id);
+        return it != timer_envelopes_.end() && !it->second->is_timer &&
+               it->second->source.node != it->second->destination.node;
+    }));
+}
+
 void node_thread::run_timers() {
     if (timers_.empty() && !has_custom_clock()) return;
     now_ = clock();

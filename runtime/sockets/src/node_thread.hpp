@@ -69,6 +69,7 @@ class node_thread final : private clock_port,
     // On its own thread:
     [[nodiscard]] std::size_t timers_pending() const { return timer_envelopes_.size(); }
     [[nodiscard]] std::size_t messages_pending() const { return local_.size(); }
+    [[nodiscard]] std::size_t delayed_pending() const;
     [[nodiscard]] running_node& local() { return *node_; }
     [[nodiscard]] outbound_links& outbound() { return outbound_; }
     [[nodiscard]] inbound_connections& inbound() { return inbound_; }

@@ -262,6 +262,7 @@ socket_node::pending_work socket_node::pending() {
         const auto add = [&](node&) {
             sum.timers += each->timers_pending();
             sum.messages += each->messages_pending();
+            sum.delayed += each->delayed_pending();
         };
         if (!inside_->run_on(*each, add)) return {};
     }

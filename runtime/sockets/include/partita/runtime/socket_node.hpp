@@ -167,6 +167,7 @@ class socket_node {
     struct pending_work {
         std::uint64_t timers = 0;    ///< including messages delayed by hooks
         std::uint64_t messages = 0;  ///< undelivered local messages
+        std::uint64_t delayed = 0;   ///< messages between nodes that hooks have delayed
     };
     [[nodiscard]] pending_work pending();
 
