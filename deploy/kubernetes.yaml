@@ -1,10 +1,13 @@
-# A cluster of the stock application kv: kubectl apply -f deploy/kubernetes.yaml
+# A cluster of the stock application kv. Its nodes and clients share a secret:
+#     head -c 24 /dev/urandom | base64 | kubectl create secret generic kv --from-file=kv=/dev/stdin
+#     kubectl apply -f deploy/kubernetes.yaml
 #
 # The image is `partita` (deploy/image). A rolling update restarts one node after the other. To grow:
 #     kubectl scale statefulset kv --replicas=5
-#     kubectl exec kv-3 -- partita ask 127.0.0.1:9000 join kv-0 kv-3     # and kv-4
+#     kubectl exec kv-3 -- partita ask --secret-file /secret/kv 127.0.0.1:9000 join kv-0 kv-3
+#     kubectl exec kv-4 -- partita ask --secret-file /secret/kv 127.0.0.1:9000 join kv-0 kv-4
 # To shrink, the last ones leave first:
-#     kubectl exec kv-4 -- partita ask 127.0.0.1:9000 leave kv-4
+#     kubectl exec kv-4 -- partita ask --secret-file /secret/kv 127.0.0.1:9000 leave kv-4
 apiVersion: v1
 kind: Service
 metadata:
@@ -86,7 +89,7 @@ spec:
             - --metrics=0.0.0.0:9100
             - --data=/data
             - --drain=25s
-            - atomic=on
+            - --secret-file=/secret/kv
             - nodes=kv-0,kv-1,kv-2
           ports:
             - {name: nodes, containerPort: 9000}
@@ -97,7 +100,7 @@ spec:
             periodSeconds: 1
           readinessProbe:
             exec: # asks this node alone: one that is down must not make the others unready
-              command: [partita, members, --timeout=2s, "127.0.0.1:9000"]
+              command: [partita, members, --secret-file=/secret/kv, --timeout=2s, "127.0.0.1:9000"]
             periodSeconds: 5
             timeoutSeconds: 3
           livenessProbe:
@@ -108,6 +111,10 @@ spec:
             requests: {cpu: 100m, memory: 128Mi}
           volumeMounts:
             - {name: data, mountPath: /data}
+            - {name: secret, mountPath: /secret, readOnly: true}
+      volumes:
+        - name: secret
+          secret: {secretName: kv, defaultMode: 288} # 0440
   volumeClaimTemplates:
     - metadata:
         name: data
