@@ -19,6 +19,7 @@ std::string line(const std::string& name, const std::string& help) {
 
 std::string about_parameter(const parameter& declared) {
     std::string text = declared.about + " (" + declared.usual;
+    if (!declared.deployed.empty()) text += ", on real nodes " + declared.deployed;
     if (!declared.choices.empty()) text += "; one of " + joined(declared.choices);
     return text + ")";
 }

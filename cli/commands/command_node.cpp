@@ -22,6 +22,7 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
 #include <engine/replaying/files.hpp>
+#include <partita/text/hash.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/deployment.hpp>
@@ -153,8 +154,6 @@ class starter {
         }
         const std::string flag = "--first " + std::to_string(*first_) + ": ";
         if (values_.contains("nodes")) throw failure(flag + "cannot be combined with nodes=NAMES");
-        if (args.node.storage_directory.empty())
-            throw failure(flag + "expected --data DIR, where the node stores the chosen names");
         parameter_values counted = values_;
         counted["nodes"] = std::to_string(*first_);
         set_status({value_or_throw(deployed_settings_of(app, counted)),
@@ -203,7 +202,7 @@ class starter {
             return {};
         return app_.name + " waits for the nodes " + joined_names(nodes, &node_id::name) +
                ", but this node is " + name + ": start each node with nodes=" + name +
-               ",... or with --first " + parameters.value("nodes") + " --data DIR";
+               ",... or with --first " + parameters.value("nodes");
     }
 
     const application& app_;
@@ -288,9 +287,22 @@ std::string host_name() {
     return name.data();
 }
 
+/// Nodes that differ in any of these names never share their data.
+std::string usual_directory(const application& app, const node_arguments& args) {
+    std::string path = "partita.data";
+    for (const std::string& each : {args.security.cluster, app.name, args.node.name}) {
+        // A name may have any printable characters.
+        const bool is_plain = each.find('/') == std::string::npos && !each.starts_with('.');
+        path += "/" + (is_plain ? each : std::to_string(name_hash(each)));
+    }
+    return path;
+}
+
 int run_node(const session& invocation, node_arguments args) {
     if (args.node.name.empty()) args.node.name = host_name();
     const application app = *value_or_throw(find_application(invocation, args.application));
+    if (args.node.storage_directory.empty())
+        args.node.storage_directory = usual_directory(app, args);
     starter launcher(app, args);
     const overlay_options overlay = overlay_in(app, args);
     open_commands open;
@@ -359,7 +371,7 @@ void declare(declaration& parser, node_arguments& args) {
         {"--busy-poll", "DURATION",
          "How long a thread polls for work before it sleeps (default: 50us); 0 disables polling"},
         {0ns, 1s}, args.node.busy_poll);
-    parser.word({"--data", "DIR", "Storage directory (default: storage is in memory)"},
+    parser.word({"--data", "DIR", "Storage directory (default: partita.data/CLUSTER/APP/NAME)"},
                 args.node.storage_directory);
     parser.words({"--parallelism", "CHANNEL=N",
                   "Connections to each peer for a channel, 1 to 64; may be repeated"},

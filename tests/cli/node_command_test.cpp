@@ -285,6 +285,18 @@ TEST(node_command, first_nodes_with_undeclared_names_find_each_other) {
     EXPECT_EQ(here.call({"ask", "--retry", address_of(second), "read", "x"}).out, "1\n");
 }
 
+TEST(node_command, keeps_acknowledged_data_by_default) {
+    const test_directory here;
+    const std::vector<std::string> words = node_of("kv", "n1", {"nodes=n1"});
+    background_program first(here, "first", words);
+    const auto written = here.call({"ask", "--retry", address_of(first), "write", "x", "17"});
+    EXPECT_EQ(written.code, 0) << written;
+    first.signal(SIGTERM);
+    EXPECT_EQ(first.end().code, 0);
+    const background_program second(here, "second", words);
+    EXPECT_EQ(here.call({"ask", "--retry", address_of(second), "read", "x"}).out, "17\n");
+}
+
 TEST(node_command, writes_its_trace_when_it_ends) {
     const test_directory here;
     background_program node(here, "n1", node_words("n1", {"--trace", "n1.trace"}));
@@ -308,7 +320,7 @@ TEST(node_command, reports_a_port_in_use_in_one_line) {
     const test_directory here;
     background_program node(here, "n1", node_words("n1"));
     const std::string address = address_of(node);
-    expect_refused(here, {"--listen", address}, "cannot listen on " + address);
+    expect_refused(here, {"--listen", address, "--data", "other"}, "cannot listen on " + address);
 }
 
 TEST(node_command, reports_bad_input_in_one_line) {
@@ -329,7 +341,6 @@ TEST(node_command, reports_bad_input_in_one_line) {
     expect_refused(here, {"--trace", "no/such/place"}, "no/such/place");
     expect_refused(here, {"--first", "3", "nodes=3"},
                    "--first 3: cannot be combined with nodes=NAMES");
-    expect_refused(here, {"--first", "3"}, "--first 3: expected --data DIR");
     expect_refused(here, {"--first", "3", "--data", "d", "--overlay", "hyparview"},
                    "--first: expected an overlay with full membership");
     expect_refused(here, {"colour"}, "'colour': expected PARAM=VALUE");

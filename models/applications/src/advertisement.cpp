@@ -278,10 +278,11 @@ application counter() {
                  {"9", "100", "1000", "10000", "100000"}})
         .option({"every", "2s", "how often each client shows it", {"2s", "10s", "60s"}})
         // Stored recordings have the messages of the default.
-        .option({"incarnations",
-                 "off",
-                 "whether a restart voids what a neighbour has sent or acknowledged",
-                 {"off", "on"}})
+        .option({.name = "incarnations",
+                 .usual = "off",
+                 .about = "whether a restart voids what a neighbour has sent or acknowledged",
+                 .choices = {"off", "on"},
+                 .deployed = "on"})
         .option(bug::option())
         .on_start([](node& here, const settings& settings) {
             const client_options options{settings.number("threshold"),

@@ -438,6 +438,9 @@ result<settings> deployed_settings_of(const application& application,
                                      : ": this parameter applies only to simulations"));
     }
     application_reference reference{application.name, parameters};
+    for (const parameter& each : application.parameters) {
+        if (!each.deployed.empty()) reference.parameters.emplace(each.name, each.deployed);
+    }
     const auto nodes_entry = parameters.find("nodes");
     const bool is_unnamed = nodes_entry == parameters.end() && !parameters.contains("members");
     if (is_unnamed && may_follow_overlay(application)) reference.parameters["members"] = "overlay";

@@ -355,7 +355,6 @@ application with_ring_changes() {
 TEST(kv_store, converges_while_nodes_join_and_leave) {
     for (const char* joined : {"all", "none"}) {
         // No crashes: a node that stays down may be the only one that knows both halves of a ring.
-        // Other trials than these can meet the defect of late-update-misses-a-new-owner.scenario.
         const auto outcome = explored(
             with_ring_changes(), {{"nodes", "4"}, {"joined", joined}, {"preconditions", "off"}},
             {fault_kind::omission, fault_kind::delay, fault_kind::partition}, 1'500);

@@ -37,6 +37,15 @@ TEST(deployment, members_default_to_the_overlay_unless_nodes_are_named) {
     EXPECT_EQ(settings_of(loose, {"loose", {}})->value("members"), "all");
 }
 
+TEST(deployment, a_parameter_may_have_another_default_than_in_schedules) {
+    const partita::application store = partita::define_application("store").option(
+        {.name = "sync", .usual = "off", .choices = {"off", "on"}, .deployed = "on"});
+    EXPECT_EQ(deployed_settings_of(store, {})->value("sync"), "on");
+    EXPECT_EQ(deployed_settings_of(store, {{"nodes", "a,b"}})->value("sync"), "on");
+    EXPECT_EQ(deployed_settings_of(store, {{"sync", "off"}})->value("sync"), "off");
+    EXPECT_EQ(settings_of(store, {"store", {}})->value("sync"), "off");
+}
+
 TEST(deployment, a_node_count_has_the_same_meaning_as_in_schedules) {
     const auto parsed = deployed_settings_of(pair(), {{"nodes", "3"}});
     ASSERT_TRUE(parsed) << parsed.error().message;

@@ -132,8 +132,11 @@ class coordinator {
 
     void write(context& self, open_operation& open, std::int64_t latest) {
         const std::int64_t clock = view_->clock.next(self.now());
-        // An atomic store uses one more than the latest time it has seen, instead of the clock.
-        last_time_ = options_.atomic ? after(std::max(last_time_, latest)) : clock;
+        // An atomic store uses one more than the latest time it has seen. It needs the clock only
+        // if its read may have missed a write: with small quorums, or while keys move.
+        const bool has_seen_all = view_->has_first_ring &&
+                                  options_.read_quorum + options_.write_quorum > options_.replicas;
+        last_time_ = options_.atomic && has_seen_all ? after(std::max(last_time_, latest)) : clock;
         const timestamp time{last_time_, view_->incarnation, self.node()};
         version_vector& past = past_[open.key];
         // Use the clock, so that the count keeps increasing after a restart loses it.

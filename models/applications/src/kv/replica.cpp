@@ -36,6 +36,7 @@ class replica {
     void on_start(context& self) {
         store_ = local_store::recovered(self.storage(), options_.durable);
         view_->set_roster(store_.members().value_or(initial_roster_));
+        view_->has_first_ring = view_->members == initial_roster_;
         self.note(replica_started{view_->incarnation});
         self.note(ring_is{view_->members});
         for (const auto& [key, content] : store_.objects()) {
@@ -216,6 +217,9 @@ class replica {
         const node_id receiver = self.sender().node;
         const object* const pending = store_.find_transfer(receiver, ack.key);
         if (pending == nullptr || common::digest_of(*pending) != ack.digest) return;
+        // The receiver assumes that this node has the object. It may have only kept a hint, and
+        // have become an owner since then.
+        if (owns(self.node(), ack.key)) merge_object(self, ack.key, object(*pending));
         // Not synced: a crash only causes the key to be sent again.
         store_.remove_transfer(self.storage(), receiver, ack.key);
         drop_if_moved(self, ack.key);
@@ -300,6 +304,7 @@ class replica {
         if (members == view_->members) return;
         const ring before = view_->ring;
         view_->set_roster(members);
+        view_->has_first_ring = false;
         store_.set_members(self.storage(), members);
         self.storage().sync();
         self.note(ring_is{members});

@@ -43,6 +43,7 @@ struct node_view {
     roster members;
     kv::ring ring;
     write_clock clock;
+    bool has_first_ring = true;  ///< no node is known to have joined or left
 
     void set_roster(const roster& next) {
         members = next;

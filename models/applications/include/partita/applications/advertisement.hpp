@@ -19,7 +19,7 @@ namespace partita::advertisement {
 /// Properties: agree (all final counts are equal), counted (no impression is lost or counted
 /// twice), enough (the budget is exceeded by at most one impression per client incarnation; each
 /// disconnected group may reach the threshold on its own). After several restarts, the first two
-/// need `incarnations=on`.
+/// need `incarnations=on`, which is the default of real nodes.
 ///
 /// `bug=NAME` enables one of the bugs listed by `partita zoo --list`.
 [[nodiscard]] application counter();

@@ -30,7 +30,7 @@ namespace partita::kv {
 /// checksum=off accepts corrupted values. r + w <= N allows stale reads even without faults. Writes
 /// are ordered by coordinator clocks, which are synchronized exactly in simulation and
 /// approximately on real machines. A node always stamps a write later than any that it has read or
-/// stored.
+/// stored. Real nodes have atomic=on by default, because their clocks differ.
 ///
 /// `consistency=deck` is the model of the slides: a read returns the last acknowledged write, even
 /// during a partition. Each of their three counterexamples violates it.

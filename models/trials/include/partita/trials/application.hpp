@@ -49,6 +49,7 @@ struct parameter {
     std::string usual{};                 ///< the default value
     std::string about{};                 ///< one line for `partita list`
     std::vector<std::string> choices{};  ///< the values allowed; empty: any word
+    std::string deployed{};              ///< the default of `node`; empty: `usual`
 };
 
 /// The validated parameters of one trial, including defaults. Every application also has `nodes`
@@ -485,9 +486,7 @@ class application_builder {
     application_builder& script(std::function<void(live_trial&)>);
     application_builder& commands_most(std::size_t);
     /// Limits the concurrent commands of a random workload. By default some trials have up to
-    /// three. If overlapping commands then violate a property or the model without any fault, the
-    /// search continues with one client and reports that. With an explicit limit of 2 or more, such
-    /// a trial is a violation.
+    /// three. Pass 1 if the properties or the model assume one command at a time.
     application_builder& clients_most(std::size_t);
 
     application_builder& always(std::string_view name, std::string_view description,
