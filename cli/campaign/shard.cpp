@@ -242,7 +242,7 @@ unit_outcome run_unit(const unit_context& context, const random_search& search) 
 unit_outcome run_unit(const unit_context& context, const exhaustive_search& search) {
     const unit_position& position = context.position;
     const isolation_options& isolation = context.isolation;
-    const subject& target = search.target;
+    const subject target = with_preconditions(search.target, isolation);
     const search_part part{static_cast<std::uint32_t>(position.index),
                            static_cast<std::uint32_t>(search.parts)};
     findings store(target.app, isolation, unsaved("dynamic", "", {.property = target.property}));

@@ -273,7 +273,8 @@ certificate_frame frame_of(const exhaust_arguments& args, const subject& target,
 }
 
 int exhaust(const session& invocation, exhaust_arguments args) {
-    const subject target = subject_of(invocation, args.trial);
+    const subject target =
+        with_preconditions(subject_of(invocation, args.trial), isolation_of(args.workers));
     warn_of_idle_options(args.trial, args.plan, target);
     const bool expects_faults = !named_kinds(args.plan, target).empty() && args.deviations != 0U;
     if (has_default_program_faults(args.plan, target)) {

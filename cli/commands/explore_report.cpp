@@ -106,6 +106,18 @@ std::string format_first_start(const explore_report& report, const bug_group& bu
     return text;
 }
 
+/// A property that assumes one client looks like a race, and only its author can tell which it is.
+std::string format_overlap(const application& app, const schedule& failing) {
+    const auto is_background = [](const step& it) {
+        const auto* const request = std::get_if<command>(&it);
+        return request != nullptr && request->background;
+    };
+    if (app.clients_most != 0 || std::ranges::any_of(app.workload, is_background) ||
+        std::ranges::none_of(failing.steps, is_background))
+        return "";
+    return "commands overlap (&); if they never do in use, declare .clients_most(1)\n";
+}
+
 /// Formats the verdict, then the counterexample or the first inconclusive trial.
 std::string format_result(const explore_report& report) {
     const auto& finding = report.finding.group;
@@ -135,8 +147,8 @@ std::string format_result(const explore_report& report) {
                 (finding->shrink_trials == 0
                      ? ""
                      : format_operations(report.target.app, finding->schedule)) +
-                format_delay(finding->bug) + format_power_loss(report.power_loss) +
-                format_first_start(report, finding->bug);
+                format_overlap(report.target.app, finding->schedule) + format_delay(finding->bug) +
+                format_power_loss(report.power_loss) + format_first_start(report, finding->bug);
         if (report.args.no_shrink || report.interrupted)
             return text;  // the rest takes further trials
         const application& app = report.target.app;
@@ -161,7 +173,8 @@ std::string format_bugs(const explore_report& report) {
                 counted(bug.failures, "trial") + (index == 0 ? ": see above\n" : ":\n");
         if (index == 0) continue;
         text += format_verdict(shrunk.report.verdict, shrunk.report.violation) +
-                indented(report.target.app, shrunk.smallest) + format_delay(bug.group) +
+                indented(report.target.app, shrunk.smallest) +
+                format_overlap(report.target.app, shrunk.smallest) + format_delay(bug.group) +
                 format_power_loss(bug.power_loss) + format_first_start(report, bug.group);
         if (const auto& id = bug.id.value_or_null)
             text += replay_line(report.invocation, *id, report.args.corpus);

@@ -111,10 +111,6 @@ std::string kinds_in(std::uint32_t bits) {
 }
 
 std::string overlap_gap(const application& application, const explore_outcome& result) {
-    if (result.overlap_violation) {
-        return "commands that overlap: two violate '" + result.overlap_violation->property +
-               "' without a fault; see clients_most";
-    }
     if (result.most.clients > 1 || application.commands.empty()) return "";
     return application.clients_most == 1
                ? "commands that overlap: the application allows one client"

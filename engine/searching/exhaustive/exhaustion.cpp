@@ -10,10 +10,12 @@
 #include <partita/schedules/worklist.hpp>
 #include <partita/text/assert.hpp>
 #include <partita/text/number.hpp>
+#include <partita/trials/sampling.hpp>
 #include <partita/trials/system_kind.hpp>
 #include <partita/trials/violation_kinds.hpp>
 #include <partita/trials/worklist_notes.hpp>
 #include <partita/workers/interruptions.hpp>
+#include <partita/workers/isolation.hpp>
 
 namespace partita::engine {
 namespace {
@@ -213,7 +215,35 @@ class exhaustive_source final : public trial_source {
     std::uint64_t trials_read_ = 0;
 };
 
+/// Whether a command with a precondition follows one that changes the model.
+bool has_dependent_command(const application& app, const schedule& input) {
+    bool has_changed = false;
+    for (const step& each : input.steps) {
+        const auto* const request = std::get_if<command>(&each);
+        const auto* const definition =
+            request != nullptr ? app.find_command(request->name) : nullptr;
+        if (definition == nullptr) continue;
+        if (has_changed && definition->precondition) return true;
+        if (definition->next_state) has_changed = true;
+    }
+    return false;
+}
+
 }  // namespace
+
+subject with_preconditions(subject target, const isolation_options& isolation) {
+    const std::string name(partita::detail::preconditions_parameter);
+    schedule checked = target.base;
+    if (!partita::detail::has_preconditions(target.app) ||
+        !has_dependent_command(target.app, checked) ||
+        !checked.application.parameters.emplace(name, "on").second ||
+        run_isolated(target.app, checked, isolation).history.size() !=
+            run_isolated(target.app, target.base, isolation).history.size())
+        return target;
+    target.base = std::move(checked);
+    if (!target.words.empty()) target.words.insert(target.words.end(), {"--set", name + "=on"});
+    return target;
+}
 
 exhaustion search_exhaustively(const search_request& request, const exhaustive_options& options) {
     exhaustive_source source(options);

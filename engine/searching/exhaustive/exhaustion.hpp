@@ -60,6 +60,10 @@ struct exhaustive_counts {
 /// Its bugs are the findings of its store.
 struct exhaustion : search_result, exhaustive_counts {};
 
+/// A fault can stop an `open`, so that its `close` must not run. Returns the subject with
+/// `preconditions=on` if that can happen, unless its workload breaks a precondition anyway.
+[[nodiscard]] subject with_preconditions(subject, const isolation_options&);
+
 /// search() with that source. Requires: the request has a store.
 [[nodiscard]] exhaustion search_exhaustively(const search_request&, const exhaustive_options&);
 

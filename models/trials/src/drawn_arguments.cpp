@@ -164,6 +164,13 @@ std::optional<drawn_command> evaluate(const command_definition& definition, draw
     return drawn;
 }
 
+bool has_values_in(const command_definition& definition, const command& request,
+                   const argument_draw& draw, const std::any& state) {
+    const value_source values{definition.arguments.source().own, state};
+    const std::optional<drawn_command> drawn = values.at(request, draw);
+    return (drawn && drawn->command == request) || values.find(request);
+}
+
 schedule with_expected_values(const application& app, schedule input) {
     if (std::ranges::none_of(app.commands, has_own_generator)) return input;
     std::any state = app.initial_state;

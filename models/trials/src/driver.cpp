@@ -119,9 +119,7 @@ void driver::run_epilogue() {
 bool driver::take_written(const prepared_step& each) {
     const auto* const request = std::get_if<prepared_command>(&each);
     if (request != nullptr && request->draw) return run_drawn(*request);
-    if (request != nullptr && schedule_.checks_preconditions &&
-        !is_allowed(*request->definition, request->command))
-        return true;
+    if (request != nullptr && schedule_.checks_preconditions && !is_allowed(*request)) return true;
     if (request == nullptr || request->definition->effect != command_effect::epilogue)
         return execute(each);
     is_within_step_ = true;

@@ -82,7 +82,7 @@ class driver final : private live_trial {
     [[nodiscard]] bool execute(const prepared_step&);
     [[nodiscard]] bool take_written(const prepared_step&);
     [[nodiscard]] bool run_command(const prepared_command&);
-    [[nodiscard]] bool is_allowed(const command_definition&, const command&) const;
+    [[nodiscard]] bool is_allowed(const prepared_command&) const;
     [[nodiscard]] bool run_drawn(const prepared_command&);
     [[nodiscard]] bool run_model_command(const prepared_command&);
     [[nodiscard]] bool bound_retries();

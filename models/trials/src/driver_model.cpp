@@ -1,6 +1,7 @@
 // The steps of a trial that depend on its model.
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include <partita/schedules/codec.hpp>
@@ -12,36 +13,41 @@ namespace partita::detail {
 
 namespace {
 
-bool holds_in(const std::any& state, const command_definition& definition, const command& request) {
-    return !definition.precondition || definition.precondition(state, request);
+bool is_conditional(const prepared_command& request) {
+    return request.definition->precondition || request.model_draw;
 }
 
-std::any after_success(std::any state, const command_definition& definition,
-                       const command& request) {
-    if (definition.next_state) definition.next_state(state, request, response::ok());
+bool holds_in(const std::any& state, const prepared_command& request) {
+    const command_definition& definition = *request.definition;
+    if (request.model_draw)
+        return has_values_in(definition, request.command, *request.model_draw, state);
+    return !definition.precondition || definition.precondition(state, request.command);
+}
+
+std::any after_success(std::any state, const prepared_command& request) {
+    if (request.definition->next_state)
+        request.definition->next_state(state, request.command, response::ok());
     return state;
 }
 
 }  // namespace
 
 /// Each command in the background may take effect before this one, after it, or never.
-bool driver::is_allowed(const command_definition& definition, const command& request) const {
+bool driver::is_allowed(const prepared_command& request) const {
     constexpr std::size_t states_max = 256;
-    if (!holds_in(state_, definition, request)) return false;
+    if (!request.model_draw && !holds_in(state_, request)) return false;
     if (background_.empty()) return true;
     try {
-        std::vector<std::any> states(definition.precondition ? 1 : 0, state_);
+        std::vector<std::any> states(is_conditional(request) ? 1 : 0, state_);
         for (const open_command& each : background_) {
             const prepared_command& other = *each.prepared;
-            if (other.definition->precondition && definition.next_state &&
-                !holds_in(after_success(state_, definition, request), *other.definition,
-                          other.command))
+            if (is_conditional(other) && request.definition->next_state &&
+                !holds_in(after_success(state_, request), other))
                 return false;
             if (!other.definition->next_state) continue;
             for (std::size_t index = states.size(); index-- > 0;) {
-                states.push_back(after_success(states[index], *other.definition, other.command));
-                if (states.size() > states_max || !holds_in(states.back(), definition, request))
-                    return false;
+                states.push_back(after_success(states[index], other));
+                if (states.size() > states_max || !holds_in(states.back(), request)) return false;
             }
         }
     } catch (const std::exception&) {
@@ -53,14 +59,21 @@ bool driver::is_allowed(const command_definition& definition, const command& req
 bool driver::run_drawn(const prepared_command& written) try {
     const command_definition& definition = *written.definition;
     if (is_model_command(definition)) return run_model_command(written);
-    const auto prepared = [this](const drawn_command& it) {
+    // This also checks the number of arguments, on which a precondition relies.
+    const auto prepared = [&](const drawn_command& it) {
         result<prepared_step> line = prepare(schedule_, it.command);
         if (!line) throw bad_argument(line.error().message);
-        return std::move(*line);
+        auto& request = std::get<prepared_command>(*line);
+        if (uses_model(definition.arguments) && !definition.precondition)
+            request.model_draw = it.draw;
+        return std::move(request);
     };
+    // Many draws give the same values, and a refusal can take hundreds of further draws.
+    std::set<std::vector<std::string>> refused;
     const auto allows = [&](const drawn_command& it) {
-        (void)prepared(it);  // a precondition relies on the number of arguments
-        return is_allowed(definition, it.command);
+        if (!refused.contains(it.command.arguments) && is_allowed(prepared(it))) return true;
+        refused.insert(it.command.arguments);
+        return false;
     };
     const auto drawn =
         evaluate(definition, {written.command, written.draw.value()}, state_, allows);

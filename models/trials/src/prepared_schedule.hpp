@@ -23,6 +23,8 @@ struct prepared_command {
     node_id node;
     std::string text;                     ///< of the command
     std::optional<argument_draw> draw{};  ///< which `command` no longer has
+    /// Set once a draw is evaluated, if only its generator knows which values the model allows.
+    std::optional<argument_draw> model_draw{};
 };
 struct prepared_check {
     const partita::property* property = nullptr;

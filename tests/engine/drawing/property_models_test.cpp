@@ -78,6 +78,26 @@ TEST(own_generators, shrink_within_their_range_and_follow_the_model) {
     EXPECT_EQ(commands_of(high, smallest_failure(high)), "open 700; close 700; ");
 }
 
+TEST(own_generators, give_commands_that_overlap_only_values_that_suit_each_order) {
+    const auto close = [](fiber_context& self, const command& it) {
+        self.sleep(1ms);
+        if (!self.storage().value_of(it.word(0))) return response::fail("not open");
+        self.storage().erase(it.word(0));
+        return response::ok();
+    };
+    application app = file_table({}, an_open_file());
+    command_definition& closing = app.commands.back();
+    closing.run = close;
+    closing.precondition = nullptr;
+    closing.next_state = then<files>(
+        [](files& open, const command& it, const response&) { open.erase(it.number<int>(0)); });
+    const outcome trial = run_lines(app,
+                                    "\nn1 open 1\nn1 open 2\nn1 close draw:1.9 &"
+                                    "\nn1 close draw:1.9 &\nn1 close draw:1.9 &");
+    EXPECT_EQ(trial.verdict, verdict::holds);
+    EXPECT_EQ(trial.history.size(), 4U);
+}
+
 TEST(own_generators, must_give_as_many_words_as_the_usage) {
     const application app = file_table(rc::gen::just(std::pair(1, 2)), {});
     EXPECT_EQ(run_lines(app, "\nn1 open draw:1.1").violation.value().kind, "bad argument");

@@ -61,12 +61,12 @@ std::string history_text(const outcome& trial) {
     return text;
 }
 
-TEST(background_commands, a_search_excuses_a_failure_of_an_undeclared_overlap) {
+TEST(background_commands, a_search_reports_a_failure_of_an_overlap_unless_there_is_one_client) {
     const auto visit = [](fiber_context& self, const command&) {
         self.sleep(1s);
         return response::ok();
     };
-    const application app =
+    application app =
         define_application("one-at-a-time")
             .command({.usage = "visit", .run = visit, .arguments = no_arguments()})
             .workload({"n1 visit"})
@@ -80,14 +80,13 @@ TEST(background_commands, a_search_excuses_a_failure_of_an_undeclared_overlap) {
                            ? std::nullopt
                            : std::optional(finding{"overlap", "two visits"});
             });
-    const auto search = [&](const char* refused) {
-        return explore(app, {app.name, {{"no-excuse", refused}}},
-                       fault_plan::of(fault_kind::omission), {.trials_max = 100});
+    const auto search = [&] {
+        return explore(app, {app.name, {}}, fault_plan::of(fault_kind::omission),
+                       {.trials_max = 1'000});
     };
-    const explore_outcome usual = search("none");
-    EXPECT_FALSE(usual.found);
-    EXPECT_NE(usual.excuses.trials_of(excuse::overlap), 0U);
-    EXPECT_TRUE(search("overlap").found);
+    EXPECT_TRUE(search().found);
+    app.clients_most = 1;
+    EXPECT_FALSE(search().found);
 }
 
 TEST(background_commands, overlap_later_steps_and_update_the_model_in_response_order) {

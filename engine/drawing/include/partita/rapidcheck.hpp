@@ -145,7 +145,8 @@ struct typed_rules {
 
 /// Arguments that depend on the model, as it is when their command begins:
 /// `from_model<files>([](const files& open) { return rc::gen::elementOf(open); })`. A command whose
-/// generator has no value is skipped.
+/// generator has no value is skipped. Without a precondition, commands that overlap get only values
+/// that the generator has in any order of these commands.
 template <typename State, typename Function>
 [[nodiscard]] argument_generator from_model(Function generator_for) {
     const auto own = [generator_for](const std::any& state) {

@@ -24,7 +24,7 @@ command_overlap::command_overlap(const search_space& space)
 
 std::size_t command_overlap::draw_clients() const {
     if (declared_ != 0) return declared_;
-    return !failure_ && *gen::coin() ? usual_clients : 1;
+    return *gen::coin() ? usual_clients : 1;
 }
 
 bool command_overlap::allows_faults(std::size_t clients) const {
@@ -32,12 +32,10 @@ bool command_overlap::allows_faults(std::size_t clients) const {
     return !is_undeclared(clients) || held_ >= overlaps_tested;
 }
 
-bool command_overlap::learn(const schedule& input, const trial_report& report) {
-    if (!is_undeclared(report.tally.clients)) return false;
-    if (fault_count(input) == 0 && report.verdict == verdict::holds) ++held_;
-    if (fault_count(input) == 0 && report.verdict == verdict::violated && !failure_)
-        failure_ = report.violation;
-    return failure_.has_value();
+void command_overlap::learn(const schedule& input, const trial_report& report) {
+    if (is_undeclared(report.tally.clients) && fault_count(input) == 0 &&
+        report.verdict == verdict::holds)
+        ++held_;
 }
 
 }  // namespace partita::detail

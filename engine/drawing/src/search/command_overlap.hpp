@@ -1,13 +1,11 @@
 #pragma once
 
-#include <optional>
-
 #include "search_space.hpp"
 
 namespace partita::detail {
 
-/// How many commands may run at once. If the application does not say, trials without faults show
-/// whether several may.
+/// How many commands may run at once. If the application does not say, some trials overlap them,
+/// at first without faults, so that a failure which needs none is found without any.
 class command_overlap {
    public:
     explicit command_overlap(const search_space&);
@@ -22,14 +20,11 @@ class command_overlap {
     }
     /// Whether a trial with that many may have faults by now.
     [[nodiscard]] bool allows_faults(std::size_t clients) const;
-    /// Returns whether the trial's commands overlapped, although they are known to fail then.
-    [[nodiscard]] bool learn(const schedule&, const trial_report&);
-    [[nodiscard]] const std::optional<violation>& failure() const { return failure_; }
+    void learn(const schedule&, const trial_report&);
 
    private:
     std::size_t declared_;  // 0: unknown
     std::uint64_t held_ = 0;
-    std::optional<violation> failure_;
 };
 
 }  // namespace partita::detail

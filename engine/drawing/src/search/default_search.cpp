@@ -190,7 +190,7 @@ class default_search final : public shape_table {
         }
         trial_worth worth;
         worth.disturbs_first_start = disturbs_first_start(trial, intent->draft);
-        if (overlap_.learn(trial.schedule, report)) worth.discarded_by = excuse::overlap;
+        overlap_.learn(trial.schedule, report);
         if (drawn != nullptr && report.verdict == verdict::inconclusive &&
             (is_of(part::long_time, trial) ||
              (is_of(part::plain, trial) && !has_plain_noise(space_))) &&
@@ -223,7 +223,6 @@ class default_search final : public shape_table {
         outcome.draws_commands = needs_commands(space_.app);
         outcome.starts_clients = space_.app.draw_workload != nullptr;
         outcome.draws_lengths = true;
-        outcome.overlap_violation = overlap_.failure();
         outcome.behaviours = pool_.sightings.size() + points_.inventory.size();
         outcome.inventory = points_.inventory.counts();
         outcome.earlier_points = points_.inventory.earlier_points();

@@ -117,9 +117,6 @@ struct explore_outcome {
     std::vector<std::array<std::uint64_t, 3>> commands;
     /// The maximum time and clients of any trial, and the union of their event kinds.
     trial_tally most{};
-    /// A violation caused by overlapping commands without a fault, in an application that does not
-    /// call application_builder::clients_most. It does not count as a failure.
-    std::optional<violation> overlap_violation{};
     bool has_other_worlds = false;      ///< a trial had another seed or latency than the first
     std::uint64_t without_success = 0;  ///< trials whose faults let no operation succeed
     std::uint64_t abandoned = 0;        ///< trials that reached a bound after a long wait was drawn

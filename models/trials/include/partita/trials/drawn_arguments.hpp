@@ -54,6 +54,10 @@ struct drawn_command {
     const command_definition&, drawn_command, const std::any& state,
     const std::function<bool(const drawn_command&)>& is_allowed);
 
+/// Whether the generator is found to have the command's values in that state of the model too.
+[[nodiscard]] bool has_values_in(const command_definition&, const command&, const argument_draw&,
+                                 const std::any& state);
+
 /// Writes the values that the draws have if all commands succeed. It runs no trial.
 [[nodiscard]] schedule with_expected_values(const application&, schedule);
 /// Keeps only the draws of those commands, from that step on, whose values follow the model.
