@@ -69,7 +69,7 @@ partita_add_script_tests(
     sim/linux/check_*.py faults/check_*.py engine/*/check_*.py entrances/check_*.py
     entrances/*/check_*.py cli/check_*.py)
 
-partita_add_short_form(engine/drawing searches Defaults a_missing_sync_is_found_in_few_trials)
+partita_add_short_form(engine/drawing searches Defaults a_missing_sync_is_found)
 partita_add_short_form(engine/drawing searches SharedPrefixes
                        a_search_does_not_depend_on_what_its_workers_have_run)
 partita_add_short_form(engine/drawing searches SeveralBugs failures_are_grouped_by_cause)

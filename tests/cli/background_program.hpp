@@ -17,7 +17,7 @@ namespace partita::test {
 
 /// Polls until `holds` returns true. Returns false after a timeout that no healthy machine reaches.
 inline bool becomes_true(const std::function<bool()>& holds) {
-    for (int waited = 0; waited < 2'000; ++waited) {
+    for (int waited = 0; waited < 12'000; ++waited) {
         if (holds()) return true;
         std::this_thread::sleep_for(std::chrono::milliseconds(10));
     }

@@ -162,7 +162,7 @@ class BusyboxRoot(DownloadCase):
 
     def test_a_suite_finds_a_flaky_test(self):
         (self.home / "suite").write_text(LOST_UPDATE)
-        report = self.partita("partita test --seed 1 --budget 20s --list 'echo add' "
+        report = self.partita("partita test --seed 1 --trials 3000 --list 'echo add' "
                               "--run 'sh suite {}'", VIOLATED)
         self.assertIn("flaky: add", report)
 

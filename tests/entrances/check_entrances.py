@@ -20,6 +20,7 @@ from xml.etree import ElementTree
 import image_case
 from case import PARTITA, PROGRAMS, ROOT
 from cluster_case import write
+from seeds import FIRST_SEED
 
 BUGGY_ACTORS = os.path.abspath(sys.argv.pop(1))
 FIXED_ACTORS = os.path.abspath(sys.argv.pop(1))
@@ -185,11 +186,9 @@ class EntranceCase(image_case.ImageCase):
         return result.stdout
 
     def search(self, entrance: Entrance, options: str, *codes: int) -> str:
-        command, rest = self.with_bounds(entrance, entrance.search).split(" ", 1)
+        line = entrance.search.format(bounds=f"--seed {FIRST_SEED} --trials {entrance.trials}")
+        command, rest = line.split(" ", 1)
         return self.call(entrance, f"{command} {options} {rest}", *codes)
-
-    def with_bounds(self, entrance: Entrance, line: str) -> str:
-        return line.format(bounds=f"--seed 1 --trials {entrance.trials}")
 
     def build(self, entrance: Entrance, state: State) -> None:
         compile_program(write("fail.cpp", FAIL), "fail", state, "-static")
@@ -197,7 +196,7 @@ class EntranceCase(image_case.ImageCase):
 
     def check_searches(self, entrance: Entrance, state: State, options: str = "") -> None:
         """Its own command and a campaign, each in JSON and JUnit too."""
-        line = self.with_bounds(entrance, entrance.line or entrance.search)
+        line = (entrance.line or entrance.search).format(bounds=f"--trials {entrance.trials}")
         campaign = write(f"{state.name}.campaign", line)
         files = "--json --junit report.xml"
         for run in (

@@ -129,7 +129,7 @@ class Searches(Case):
         self.assertIn("needs no power loss: it also fails with kill", text)
 
     def test_the_usual_search_finds_an_ignored_end_of_file(self) -> None:
-        result = self.search("explore", self.with_client(IGNORES_END), "--seed=1", "--trials=60")
+        result = self.search("explore", self.with_client(IGNORES_END))
         self.assertIs(result["needs_power_loss"], False)
         self.assertIn("IndexError", result["violation"]["explanation"])
 

@@ -3,6 +3,7 @@ import unittest
 
 from case import IMPORTS
 from cluster_case import ClusterCase, write
+from seeds import trials_for
 
 # A test that starts its own server. READ takes the reply from `link`.
 LOCAL = IMPORTS + """listener = socket.create_server(('127.0.0.1', 7000))
@@ -47,8 +48,8 @@ class InnerCase(ClusterCase):
 
     def search_local(self, program, *options, code):
         write("local.py", program)
-        return self.text("explore", "--trials=25", "--jobs=1", *options, "--", "python3",
-                         "local.py", code=code)
+        return self.text("explore", f"--trials={trials_for(code, 25)}", "--jobs=1", *options, "--",
+                         "python3", "local.py", code=code)
 
 
 class Connections(InnerCase):
@@ -98,8 +99,7 @@ class Children(InnerCase):
         return self.text("explore", file, "--jobs=1", *options, code=code)
 
     def test_a_default_search_finds_a_worker_that_is_not_replaced(self):
-        self.assertIn("kill_child db", self.search_supervisor("time.sleep(1e6)", "--trials=60",
-                                                              code=1))
+        self.assertIn("kill_child db", self.search_supervisor("time.sleep(1e6)", code=1))
 
     def test_a_server_may_replace_its_worker_or_exit(self):
         for after in "pass", "sys.exit(3)":

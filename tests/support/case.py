@@ -17,6 +17,8 @@ import unittest
 from collections.abc import Sequence
 from typing import Any
 
+from seeds import until_failure, with_seed
+
 PARTITA = os.path.abspath(sys.argv.pop(1))
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROGRAMS = ROOT / "tests" / "support" / "programs"
@@ -49,14 +51,6 @@ def take_one_processor() -> socket.socket:
 PLACE = take_one_processor() if os.environ.pop("PARTITA_ONE_PROCESSOR", None) else None
 
 
-def with_seed(words: Sequence[str]) -> list[str]:
-    """Gives a random search a fixed seed if it has none, so that no test depends on chance."""
-    is_random = bool(words) and words[0] in ("explore", "maelstrom") and "--exhaust" not in words
-    if not is_random or any(str(it).partition("=")[0] == "--seed" for it in words):
-        return list(words)
-    return [words[0], "--seed=1", *words[1:]]
-
-
 def with_details(words: Sequence[str]) -> list[str]:
     """Most tests check what a search has tried; check_output.py has the short results."""
     has_option = bool(words) and words[0] in ("explore", "doctor", "crash-test")
@@ -70,7 +64,8 @@ class Case(unittest.TestCase):
         os.chdir(self.enterContext(tempfile.TemporaryDirectory()))
 
     def partita(self, *words: str, code: int = 0) -> str:
-        command = [PARTITA, *with_details(with_seed(words))]
+        bounded = until_failure(words) if code == 1 else words
+        command = [PARTITA, *with_details(with_seed(bounded))]
         result = subprocess.run(command, capture_output=True, text=True)
         self.assertEqual(result.returncode, code, result.stdout + result.stderr)
         return result.stdout + PROGRESS.sub("", result.stderr)

@@ -5,6 +5,7 @@ import re
 from typing import Any
 
 from case import IMPORTS, Case
+from seeds import line_with_seed
 
 # Answers each connection with the content of the file `data`, after a slow start.
 SERVER = IMPORTS + """time.sleep(2)
@@ -22,6 +23,8 @@ print(link.recv(99), file=sys.stderr)"""
 
 
 def write(name: str, *lines: str) -> str:
+    if str(name).endswith(".campaign"):
+        lines = tuple(map(line_with_seed, lines))
     pathlib.Path(name).parent.mkdir(parents=True, exist_ok=True)
     pathlib.Path(name).write_text("\n".join(lines) + "\n")
     return name

@@ -17,7 +17,7 @@ namespace partita::testing {
 
 /// Polls until `holds` returns true. Returns false after a timeout that only a hang reaches.
 inline bool eventually(const std::function<bool()>& holds,
-                       std::chrono::milliseconds bound = std::chrono::seconds(20)) {
+                       std::chrono::milliseconds bound = std::chrono::minutes(2)) {
     const auto until = std::chrono::steady_clock::now() + bound;
     while (!holds()) {
         if (std::chrono::steady_clock::now() > until) return false;

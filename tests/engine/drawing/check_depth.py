@@ -11,6 +11,7 @@ from contextlib import closing
 
 from case import PARTITA
 from cluster_case import ClusterCase, write
+from seeds import ENOUGH_TRIALS, until_failure, with_seed
 
 PROGRAMS = pathlib.Path(sys.argv.pop(1))
 
@@ -40,8 +41,7 @@ class Chains(DepthCase):
     def test_four_faults_in_order_are_found_with_either_mark(self):
         for stages, mark, pause in ("PdDbMdSb", "sometimes", 100), ("DbMdPbSd", "log", 400):
             with self.subTest(stages):
-                self.report("explore", self.chain(stages, mark, pause), "--trials=3000",
-                            "--no-shrink", code=1)
+                self.report("explore", self.chain(stages, mark, pause), "--no-shrink", code=1)
 
 
 class RaceInFault(DepthCase):
@@ -51,7 +51,7 @@ class RaceInFault(DepthCase):
                             f"node right: ./takeover 10.0.0.1 {variant}", "client: sleep 3")
 
     def test_a_default_search_finds_it_and_the_fix_holds(self):
-        report = self.report("explore", self.takeover("racy"), "--trials=1000", code=1)
+        report = self.report("explore", self.takeover("racy"), code=1)
         self.assertIn("stall", [it["action"] for it in report["schedule"]["deviations"]])
         self.report("explore", self.takeover("fixed"), "--trials=300")
 
@@ -63,14 +63,15 @@ class RaceInFault(DepthCase):
 class Jobs(DepthCase):
     def test_the_search_and_its_shrink_do_not_depend_on_them(self):
         file = self.chain("PdDb", "log")
-        results = [self.report("explore", file, "--trials=300", "--no-save", f"--jobs={it}", code=1)
+        results = [self.report("explore", file, "--no-save", f"--jobs={it}", code=1)
                    for it in (1, 2, 9)]
         for key in "digest", "trials", "schedule", "shrink_trials":
             self.assertEqual([it[key] for it in results], [results[0][key]] * 3)
 
     def test_a_failure_is_shrunk_to_round_durations(self):
-        result = subprocess.run([PARTITA, "explore", self.chain("Pd"), "--seed=1"], text=True,
-                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        words = with_seed(until_failure(["explore", self.chain("Pd")]))
+        result = subprocess.run([PARTITA, *words], text=True, stdout=subprocess.PIPE,
+                                stderr=subprocess.STDOUT)
         self.assertRegex(result.stdout, "verdict: violated")
         self.assertNotRegex(result.stdout.partition("verdict:")[2], r"\d(ns|us)\b")
 
@@ -95,16 +96,16 @@ class ContinuedSearches(DepthCase):
 
     def test_a_chain_is_finished_by_searches_that_are_too_short_for_it(self):
         file = self.chain("PdDbMdSb", "sometimes")
-        command = [PARTITA, "explore", file, "--seed=1", "--trials=40", "--no-shrink",
-                   "--continue=searches.db"]
+        command = [PARTITA, *with_seed(["explore", file, "--trials=40", "--no-shrink",
+                                        "--continue=searches.db"])]
         codes = []
-        while len(codes) < 30 and 1 not in codes:
+        while len(codes) < ENOUGH_TRIALS / 40 and 1 not in codes:
             codes.append(subprocess.run(command, capture_output=True).returncode)
         self.assertEqual((codes[0], codes[-1]), (0, 1))
 
     def test_a_failure_comes_again_until_it_is_fixed(self):
         options = "--no-shrink", "--continue=searches.db"
-        self.report("explore", self.chain("PdDb", "log"), "--trials=300", *options, code=1)
+        self.report("explore", self.chain("PdDb", "log"), *options, code=1)
         self.report("explore", "a.cluster", "--trials=3", *options, code=1)
         report = self.report("explore", self.chain(), "--trials=3", *options)
         self.assertLess(tried(report), sum(it["total"] for it in report["tested"]["inventory"]))
@@ -152,7 +153,7 @@ class ContinuedCampaigns(DepthCase):
         self.text("campaign", "gate", "second.db", "--baseline=known")
 
     def test_a_bug_stays_in_the_results_until_it_is_fixed(self):
-        file = write("n.campaign", f"explore {self.chain('PdDb', 'log')} --trials 300")
+        file = write("n.campaign", f"explore {self.chain('PdDb', 'log')} --trials {ENOUGH_TRIALS}")
         self.text("campaign", "run", file, "--out=1.db", code=1)
         write(file, "explore a.cluster --trials 3 --kinds pause")
         self.text("campaign", "run", file, "--continue=1.db", "--out=2.db", code=1)

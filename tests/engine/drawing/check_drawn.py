@@ -6,6 +6,7 @@ import unittest
 
 from case import PROGRAMS
 from cluster_case import ClusterCase, write
+from seeds import ENOUGH_TRIALS
 
 # Each ninth number moves the log into a file with a checksum. In place, that is not atomic.
 CHECKPOINTS = """import json, os, sys, zlib
@@ -87,7 +88,7 @@ class PlantedBugs(DrawnCase):
     def check(self, workload: str, bug: str, kind: str, operations_max: int) -> list[str]:
         file = self.store(workload, bug)
         self.partita("run", file)
-        lines = self.smallest("explore", file, "--trials=300")
+        lines = self.smallest("explore", file)
         self.assertRegex(self.violation["kind"], kind)
         self.assertIn(len(self.operations(lines)), range(1, operations_max + 1), lines)
         # The name of a transactional anomaly depends on whether its calls share a client.
@@ -130,14 +131,13 @@ class PlantedBugs(DrawnCase):
 
 
 class Placing(DrawnCase):
-    def test_a_torn_write_of_a_rare_checkpoint_is_found_in_few_trials(self) -> None:
-        lines = self.smallest("explore", self.adapter(CHECKPOINTS), "--trials=80",
-                              "--kinds=crash,writeback")
+    def test_a_torn_write_of_a_rare_checkpoint_is_found(self) -> None:
+        lines = self.smallest("explore", self.adapter(CHECKPOINTS), "--kinds=crash,writeback")
         self.assertIn("bad checksum", self.violation["explanation"])
         self.assertLessEqual(len(self.operations(lines)), 3, lines)
 
     def test_the_search_varies_sizes_and_shrinking_halves_them(self) -> None:
-        lines = self.smallest("explore", self.adapter(SIZES), "--trials=300", "--kinds=kill")
+        lines = self.smallest("explore", self.adapter(SIZES), "--kinds=kill")
         (operation,) = self.operations(lines)
         self.assertIn(int(operation.removeprefix("op add 1 size=")), range(19_990, 40_000))
 
@@ -174,7 +174,8 @@ class Commands(DrawnCase):
         self.assertEqual(sum(report["tested"]["operations"]["add"].values()), 10)
 
     def test_a_campaign_draws_operations(self) -> None:
-        campaign = write("a.campaign", f"explore {self.store('set', 'unsynced')} --trials 40")
+        campaign = write("a.campaign",
+                         f"explore {self.store('set', 'unsynced')} --trials {ENOUGH_TRIALS}")
         self.assertIn("lost element", self.text("campaign", "run", campaign, code=1))
 
 

@@ -6,6 +6,7 @@ import re
 import unittest
 
 from cluster_case import ClusterCase, write
+from seeds import trials_for
 
 # A set in a file. It syncs a second after a write, and can break when it is old.
 STORE = """import json, os, select, socket, time
@@ -70,7 +71,7 @@ class RecentLosses(PartCase):
     def test_a_search_holds_only_if_the_time_is_long_enough(self):
         for time, code in ("2s", 0), ("100ms", 1):
             self.report("explore", self.store(f"durable: after {time}", "faults: crash"),
-                        "--trials=12", "--no-shrink", code=code)
+                        f"--trials={trials_for(code, 12)}", "--no-shrink", code=code)
 
     def test_a_server_needs_that_time_without_a_break(self):
         for fault, end in [("freeze", "thaw db"), ("pause", "resume db"), ("kill", "restart db"),
@@ -205,8 +206,8 @@ class Ages(PartCase):
 
 class AgedSearches(PartCase):
     def test_a_default_search_finds_a_bug_that_needs_an_hour(self):
-        report = self.report("explore", self.store("faults: kill", age=3600), "--trials=2000",
-                             "--no-shrink", code=1)
+        report = self.report("explore", self.store("faults: kill", age=3600), "--no-shrink",
+                             code=1)
         self.assertIn("aged-minutes", report["schedule"]["application"]["parameters"])
 
 
@@ -221,7 +222,7 @@ class Transitions(PartCase):
         others = (f"--without={it}" for it in ("ambushes", "noise", "sweep", "pool"))
         search = "explore", file, "--no-shrink", *others
         self.assertIn("transitions", self.text(*search, "--trials=3", "--verbose"))
-        report = self.report(*search, "--trials=200", code=1)
+        report = self.report(*search, code=1)
         self.assertEqual((report["found_by"], report["violation"]["kind"]),
                          ("transitions", "server exited"))
 
@@ -233,7 +234,7 @@ class Transitions(PartCase):
             " $t = time; F->sync; die if time > $t + 17 && time < $t + 22 }'",
             "client: perl -e 'open(FILE, q(/bin/sh)) for 1..4000; sleep 30'", "faults: disk")
         others = (f"--without={it}" for it in ("ambushes", "noise", "sweep", "pool"))
-        report = self.report("explore", file, "--no-shrink", *others, "--trials=200", code=1)
+        report = self.report("explore", file, "--no-shrink", *others, code=1)
         self.assertEqual((report["found_by"], report["violation"]["kind"]),
                          ("transitions", "server exited"))
 

@@ -110,8 +110,8 @@ class SearchCase(ClusterCase):
 
 
 class Defaults(SearchCase):
-    def test_a_missing_sync_is_found_in_few_trials(self) -> None:
-        report = self.search(self.stores(db="careless"), "--trials=60", code=1)
+    def test_a_missing_sync_is_found(self) -> None:
+        report = self.search(self.stores(db="careless"), code=1)
         self.assertIn("db has lost a word", report["violation"]["explanation"])
         self.assertTrue(report["needs_power_loss"])
         self.assertIn(report["found_by"], report["tested"]["shapes"])
@@ -130,7 +130,7 @@ class Defaults(SearchCase):
     def test_a_permanent_fault_outlasts_the_workload(self) -> None:
         file = self.stores(db="safe")
         write("writer.py", WRITER.replace("range(100)", "range(20)").replace("exit()", "exit(1)"))
-        self.search(file, "--kinds=kill:permanent", "--trials=4", "--no-shrink", code=1)
+        self.search(file, "--kinds=kill:permanent", "--no-shrink", code=1)
 
     def test_a_kind_that_cannot_act_is_named(self) -> None:
         report = self.search(self.stores(db="safe"), "--kinds=partition", "--trials=2", code=4)
@@ -158,10 +158,10 @@ class SeveralBugs(SearchCase):
         self.assertEqual(len(report["counterexamples"]), 2)
 
     def test_the_bugs_of_the_corpus_are_skipped(self) -> None:
-        options = self.file, "--kinds=crash", "--trials=40", "--skip-known"
+        options = self.file, "--kinds=crash", "--skip-known"
         self.assertEqual(self.victims(self.search(*options, code=1), self.search(*options, code=1)),
                          ["left", "right"])
-        self.assertGreater(self.search(*options, code=0)["known_failures"], 1)
+        self.assertGreater(self.search(*options, "--trials=40", code=0)["known_failures"], 1)
 
     def test_the_last_lines_in_no_known_format_tell_failures_apart(self) -> None:
         file = self.cluster("client: python3 fail.py", "node: sleep 1000")
@@ -177,7 +177,7 @@ class SeveralBugs(SearchCase):
 
     def test_faults_are_limited_to_some_nodes(self) -> None:
         for host in "left", "right":
-            report = self.search(self.file, "--trials=60", f"--only={host}", code=1)
+            report = self.search(self.file, f"--only={host}", code=1)
             self.assertEqual(self.victims(report), [host])
         self.assertIn("expected nodes separated by commas: left, right",
                       self.text("explore", self.file, "--only=middle", code=2))

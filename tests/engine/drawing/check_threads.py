@@ -9,6 +9,7 @@ from pathlib import Path
 
 from case import IMPORTS, ROOT
 from cluster_case import ClusterCase, write
+from seeds import trials_for
 
 EXAMPLES = ROOT / "examples" / "threads"
 PRELUDE = """#include <pthread.h>
@@ -93,15 +94,15 @@ class ThreadCase(ClusterCase):
         subprocess.run(["gcc", "-O1", "-g", "-pthread", *flags, "test.c", "-o", "test"], check=True)
 
     def search(self, *command, code, options=(), trials=300):
-        return self.report("explore", "program", f"--set=command={' '.join(command)}", "--seed=1",
-                           f"--trials={trials}", "--jobs=1", *options, code=code)
+        return self.report("explore", "program", f"--set=command={' '.join(command)}", "--jobs=1",
+                           f"--trials={trials_for(code, trials)}", *options, code=code)
 
     def trial(self, *options, code=0):
         return self.text("run", *options, "--", "./test", code=code)
 
-    def expect_race(self, *command, trials):
+    def expect_race(self, *command):
         self.report("run", "program", f"--set=command={' '.join(command)}", code=0)
-        report = self.search(*command, code=1, trials=trials, options=["--no-shrink"])
+        report = self.search(*command, code=1, options=["--no-shrink"])
         self.assertIn("stall", [it["action"] for it in report["schedule"]["deviations"]])
 
 
@@ -161,7 +162,7 @@ class DrawnStalls(ThreadCase):
     def test_an_order_of_sends_is_found(self):
         write("sends.go", MIXED_SENDS % 'order == "ababab"')
         subprocess.run(["go", "build", "-o", "test", "sends.go"], check=True)
-        self.expect_race("./test", trials=1000)
+        self.expect_race("./test")
 
     def test_each_failing_trial_repeats_with_its_stalls_named(self):
         self.build(MIXED_STEPS)
@@ -210,14 +211,14 @@ class DrawnStalls(ThreadCase):
 class Go(ThreadCase):
     def test_a_race_is_found(self):
         subprocess.run(["go", "build", "-o", "races", EXAMPLES / "races.go"], check=True)
-        self.expect_race("./races", "gap", trials=2000)
+        self.expect_race("./races", "gap")
 
 
 @unittest.skipUnless(shutil.which("javac"), "needs javac")
 class Java(ThreadCase):
     def test_a_race_is_found(self):
         subprocess.run(["javac", "-d", ".", EXAMPLES / "Races.java"], check=True)
-        self.expect_race("java", "-cp", ".", "Races", "gap", trials=2000)
+        self.expect_race("java", "-cp", ".", "Races", "gap")
 
 
 class Searches(ThreadCase):
@@ -234,7 +235,7 @@ class Searches(ThreadCase):
 
     def test_a_race_in_python_is_found(self):
         report = self.search("/usr/bin/python3", str(EXAMPLES / "races.py"), "wake-up", code=1,
-                             trials=2000, options=["--no-shrink"])
+                             options=["--no-shrink"])
         self.assertEqual(report["violation"]["kind"], "deadlock")
 
     def test_the_example_of_sqlite_holds_without_stalls(self):
@@ -244,7 +245,7 @@ class Searches(ThreadCase):
 
     def test_a_stripped_static_program_has_places(self):
         self.build(SHOP % "", "-static", "-s")
-        report = self.search("./test", code=1, trials=2000)
+        report = self.search("./test", code=1)
         self.assertGreater(report["tested"]["stall_places"]["atomics"]["reached"], 0)
 
     def test_a_program_with_one_thread_is_not_stalled(self):

@@ -10,6 +10,7 @@ import unittest
 
 from case import EXAMPLES, PARTITA
 from cluster_case import ClusterCase, write
+from seeds import FIRST_SEED
 
 LOST_REPLY = 'crash payments at send payments -> alice "200 for POST /charges" #2 for 1ms'
 
@@ -25,7 +26,8 @@ class ServiceCase(ClusterCase):
 class NewService(ServiceCase):
     def test_its_pytest_file_fails_with_a_page_and_passes_after_the_fix(self):
         # The project draws a seed in each run, and this test must not.
-        wrapper = write("bin/partita", "#!/bin/sh", f'exec {shlex.quote(PARTITA)} "$@" --seed=1')
+        wrapper = write("bin/partita", "#!/bin/sh",
+                        f'exec {shlex.quote(PARTITA)} "$@" --seed={FIRST_SEED}')
         os.chmod(wrapper, 0o755)
         environment = os.environ | {"PATH": os.path.abspath("bin") + ":" + os.environ["PATH"]}
         test = subprocess.run(["python3", "-m", "pytest"], env=environment, capture_output=True,

@@ -13,6 +13,7 @@ import unittest
 import unittest.mock
 
 from cluster_case import SERVER, ClusterCase, write
+from seeds import trials_for
 
 BUGGY, FIXED = (os.path.abspath(sys.argv.pop(1)) for _ in range(2))
 FEW = "--neighbours=40"
@@ -111,7 +112,7 @@ class Programs(BaseCase):
     def test_a_cluster_file_is_that_of_the_base(self) -> None:
         build(".", RACE)
         self.cluster("client: ./shop", "node idle: sleep infinity")
-        self.partita("explore", "a.cluster", "--kinds=stall", "--trials=300", code=1)
+        self.partita("explore", "a.cluster", "--kinds=stall", code=1)
         self.partita("corpus", "export", "--all", "--out=regressions")
         shutil.copy("a.cluster", "../base")
         for update, code in (ATOMIC, 1), (RACE, 0):
@@ -157,7 +158,7 @@ class Programs(BaseCase):
         os.symlink("head", "../link")
         link = os.path.abspath("../link")
         with unittest.mock.patch.dict(os.environ, PWD=link):
-            self.partita("explore", "--trials=60", f"--env=TOP={link}", "--", "sh", "-c",
+            self.partita("explore", f"--env=TOP={link}", "--", "sh", "-c",
                          "exec $TOP/shop", code=1)
             self.assertEqual(self.compare(1), {"visitors": False})
 
@@ -203,8 +204,8 @@ class Programs(BaseCase):
 
 class Searches(BaseCase):
     def change(self, code: int, *options: str) -> str:
-        return self.text("explore", "--trials=40", "--base=../base", *options, "--", "./shop",
-                         code=code)
+        return self.text("explore", f"--trials={trials_for(code, 40)}", "--base=../base", *options,
+                         "--", "./shop", code=code)
 
     def test_a_search_goes_on_past_an_old_race_to_a_new_one(self) -> None:
         build("../base", RACE)
@@ -442,8 +443,8 @@ class Gate(BaseCase):
             build_with(*parts)
             self.text("campaign", "run", "a.campaign", code=1)
             self.text("campaign", "gate", "a.db", "--baseline=partita.db", code=code)
-            text = self.text("explore", "--trials=40", "--skip-known", "--no-save", "--seed=2",
-                             "--", "./shop", code=code)
+            text = self.text("explore", f"--trials={trials_for(code, 40)}", "--skip-known",
+                             "--no-save", "--seed=2", "--", "./shop", code=code)
             self.assertIn("at pay" if code else "no new failure", text)
 
     def test_a_campaign_asks_the_base_and_replays_the_committed_files(self) -> None:

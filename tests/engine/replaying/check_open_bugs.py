@@ -51,7 +51,8 @@ int main(void) {
         puts("{}");
     }
 }"""
-SEARCH = "explore", "a.cluster", "--trials=30", "--jobs=1"
+SEARCH = "explore", "a.cluster", "--jobs=1"
+SHORT = "--trials=30"  # for a search that finds nothing new
 
 
 class StoreCase(ClusterCase):
@@ -71,14 +72,14 @@ class StoreCase(ClusterCase):
 
 class Windows(StoreCase):
     def test_a_loss_at_any_time_is_not_the_known_loss_in_a_window(self):
-        self.text(*SEARCH, "--skip-known", "--seed=2")
+        self.text(*SEARCH, SHORT, "--skip-known", "--seed=2")
         self.build(forgets=1)
         self.text(*SEARCH, "--skip-known", code=1)
 
     def test_without_a_shrink_a_resemblance_hides_it(self):
         self.build(forgets=1)
         search = *SEARCH, "--skip-known", "--no-shrink"
-        self.assertIn("--set no-excuse=resemblance", self.text(*search))
+        self.assertIn("--set no-excuse=resemblance", self.text(*search, SHORT))
         self.text(*search, "--set=no-excuse=resemblance", code=1)
 
     def test_a_gate_accepts_another_seed_but_not_another_window(self):

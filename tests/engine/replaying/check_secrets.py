@@ -16,6 +16,7 @@ import xml.dom.minidom
 from case import PARTITA, ROOT
 from cluster_case import write
 from image_case import ImageCase, script
+from seeds import with_seed
 
 STORED = ROOT / "tests/entrances/compose"
 # Any eight bytes of a value show a leak.
@@ -45,7 +46,7 @@ class SecretCase(ImageCase):
             self.assertEqual([it for it in parts if it in content], [], name)
 
     def output(self, *words, code, values=VALUES.values()):
-        result = subprocess.run([PARTITA, *words], capture_output=True,
+        result = subprocess.run([PARTITA, *with_seed(words)], capture_output=True,
                                 env=os.environ | {"GITHUB_STEP_SUMMARY": "out/summary.md"})
         text = result.stdout + result.stderr
         self.assertEqual(result.returncode, code, text.decode())

@@ -13,6 +13,7 @@ import unittest
 
 from case import PARTITA, Case
 from cluster_case import write
+from seeds import with_seed
 
 SHOP = """#include <assert.h>
 #include <pthread.h>
@@ -56,7 +57,8 @@ class Computers(Case):
         return result.stdout
 
     def partita(self, *words, code=0):
-        return self.execute(*PRIVATE_MOUNTS, USE_CACHE, "sh", PARTITA, *words, code=code)
+        return self.execute(*PRIVATE_MOUNTS, USE_CACHE, "sh", PARTITA, *with_seed(words),
+                            code=code)
 
     @contextlib.contextmanager
     def computer(self, name, path, is_reproducible=False):

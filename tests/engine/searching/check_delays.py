@@ -4,6 +4,7 @@ import subprocess
 import unittest
 
 from cluster_case import ClusterCase, write
+from seeds import FIRST_SEED, trials_for
 
 PRELUDE = """#include <pthread.h>
 #include <stdio.h>
@@ -74,8 +75,9 @@ class DelayCase(ClusterCase):
         subprocess.run(["gcc", "-g", "-pthread", "test.c", "-o", "test"], check=True)
 
     def search(self, *options, code, trials=200):
-        return self.report("explore", "program", "--set=command=./test", "--seed=1",
-                           f"--trials={trials}", "--jobs=1", *options, code=code)
+        bound = trials if "--keep-going" in options else trials_for(code, trials)
+        return self.report("explore", "program", "--set=command=./test", f"--trials={bound}",
+                           "--jobs=1", *options, code=code)
 
 
 class Delays(DelayCase):
@@ -165,7 +167,7 @@ class Delays(DelayCase):
                    "pthread_create(&thread, 0, wait_in_slices, 0);"
                    "pthread_create(&thread, 0, book, 0); usleep(60000); return seats;", WAITS)
         # Half of the seeds meet both failures. Which ones depends on the C library.
-        for seed in range(1, 13):
+        for seed in range(1, 41):
             text = self.text("explore", f"--seed={seed}", "--trials=300", "--jobs=1", "--no-save",
                              "--", "./test")
             delays = re.findall(r"of (\d+)[.\d]* ms or more, which is above (\d+) ms", text)
@@ -177,7 +179,8 @@ class Delays(DelayCase):
         self.build("return is_late(200000);")
         write("two.campaign", "explore program --set command=./test --trials 200 --seeds 1..2")
         self.assertRegex(self.text("campaign", "run", "two.campaign", "--jobs=1"),
-                         "seed 1 fails .* because: .* replay: .* seed 2 fails .* replay: ")
+                         f"seed {FIRST_SEED} fails .* because: .* replay: .* "
+                         f"seed {FIRST_SEED + 1} fails .* replay: ")
 
     def test_a_replay_keeps_the_watchdog(self):
         self.assertRegex(self.text("run", "--watchdog=1h", "--", "false", code=1),
@@ -186,7 +189,7 @@ class Delays(DelayCase):
     def test_a_cluster_keeps_its_long_stalls(self):
         self.build("if (is_late(200000)) return 1; sleep(1000);")
         file = self.cluster("node db: ./test", "client: sleep 5", "faults: stall")
-        report = self.report("explore", file, "--seed=1", "--trials=300", "--jobs=1", code=1)
+        report = self.report("explore", file, "--jobs=1", code=1)
         self.assertNotIn("sensitive_to_time", report)
 
     def test_a_campaign_has_the_threshold(self):

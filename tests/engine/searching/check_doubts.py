@@ -31,7 +31,7 @@ class Gaps(ClusterCase):
 
     def test_such_a_failure_is_shrunk_saved_and_replayed(self) -> None:
         file = self.server(GAP, "sys.exit(1)")
-        self.assertRegex(self.text("explore", file, "--trials=40", code=1), SURVIVED)
+        self.assertRegex(self.text("explore", file, code=1), SURVIVED)
         stored = self.partita("corpus", "list").split()[0]
         self.assertRegex(self.text("replay", stored, code=1), SURVIVED)
         self.partita("regress", code=1)

@@ -7,6 +7,7 @@ import time
 import unittest
 
 from case import PARTITA, Case
+from seeds import with_seed
 
 CLIENT = """echo '{"process":1,"type":"invoke","f":"write","value":1}'
 echo '{"process":1,"type":"ok","f":"write","value":1}'"""
@@ -155,8 +156,8 @@ class Resuming(ProjectCase):
 
 class OwnOutput(Case):
     def test_a_log_that_a_test_looks_at_is_no_changed_file(self) -> None:
-        command = [PARTITA, "test", "--trials=20", "--list=echo one",
-                   "--run=sh -c 'test -f log & sleep 1; wait' {}"]
+        command = [PARTITA, *with_seed(["test", "--trials=20", "--list=echo one",
+                                        "--run=sh -c 'test -f log & sleep 1; wait' {}"])]
         with open("log", "a") as log, subprocess.Popen(command, stdout=log, stderr=log) as search:
             while search.poll() is None:
                 print("a line of progress", file=log, flush=True)

@@ -217,7 +217,7 @@ class Templates(ClusterCase):
     def test_a_search_draws_starts_and_shrinks_them(self):
         file = self.template(parallel_driver_lock="mkdir held || exit 1; sleep 1; rmdir held",
                              parallel_driver_idle="", anytime_idle="")
-        schedule = self.text("explore", file, "--seed=1", "--trials=200", code=1)
+        schedule = self.text("explore", file, code=1)
         schedule = schedule.split("partita schedule 1")[1].split(" starts (")[0]
         self.assertEqual(schedule.count("start parallel_driver_lock"), 2, schedule)
         self.assertNotIn("idle", schedule)

@@ -283,7 +283,7 @@ class Names(ClusterCase):
         self.assertRegex(self.partita("trace", numbered, code=1), r"\| db +\| cache-1 ")
 
     def test_searches_print_host_names(self) -> None:
-        for words in ["explore", "--seed=1", "--trials=99"], ["exhaust", "--deviations=1"]:
+        for words in ["explore"], ["exhaust", "--deviations=1"]:
             output = self.partita(*words, "a.cluster", "--kinds=kill", code=1)
             self.assertRegex(output, "(kill|stop) db")
             self.assertNotRegex(output, r"\bn[12]\b")

@@ -3,6 +3,7 @@ import re
 import unittest
 
 from cluster_case import ClusterCase, write
+from seeds import trials_for
 
 # Calls `back` for each request. Its argument selects a mistake.
 FRONT = """import http.server, itertools, os, sys, time, urllib.request
@@ -57,7 +58,8 @@ class ShopCase(ClusterCase):
             f"tests: {tests}", *lines)
 
     def search(self, cluster, code):
-        return self.text("explore", cluster, "--trials=80", "--no-save", code=code)
+        return self.text("explore", cluster, f"--trials={trials_for(code, 80)}", "--no-save",
+                         code=code)
 
 
 class Checks(ShopCase):
@@ -311,8 +313,7 @@ class LongSuites(ShopCase):
         bug = "wait" if self.headers["Gift"] else "none"
         self.send_response(call())"""))
         others = (f"--without={it}" for it in ("sweep", "pool", "ambushes", "noise"))
-        text = self.text("explore", cluster, "--trials=80", "--no-save", "--kinds=hang", *others,
-                         code=1)
+        text = self.text("explore", cluster, "--no-save", "--kinds=hang", *others, code=1)
         self.assertIn("only-test=test_shop.py::test_gift", text)
 
     def test_only_more_skips_than_without_a_fault_are_a_failure(self):

@@ -41,8 +41,8 @@ class Livelocks(ClusterCase):
         self.assertEqual(report["violation"]["kind"], "livelock")
 
     def test_a_search_finds_it(self):
-        report = self.poll("explore", "--kinds=pause:2s", "--trials=20", "--no-shrink", "--no-save",
-                           ticks="inf", code=1)
+        report = self.poll("explore", "--kinds=pause:2s", "--no-shrink", "--no-save", ticks="inf",
+                           code=1)
         self.assertEqual(report["violation"]["kind"], "livelock")
 
 

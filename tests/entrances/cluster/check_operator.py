@@ -6,6 +6,7 @@ import re
 import unittest
 
 from cluster_case import ClusterCase, write
+from seeds import trials_for
 
 # A server of a set in the file `data`. Its arguments are its version and its defects.
 REPLICA = """import _socket as socket, os, signal, sys, time
@@ -105,7 +106,7 @@ class OperatorCase(ClusterCase):
         return re.findall(r"^\S+ +\S+ +\| (version.*)", lines, re.MULTILINE)[3:]
 
     def search(self, file, *options, trials=14, code=0):
-        return self.report("explore", file, "--seed=1", f"--trials={trials}", "--no-save",
+        return self.report("explore", file, f"--trials={trials_for(code, trials)}", "--no-save",
                            *options, code=code)
 
     def drawn(self, file, *options, trials=30):
@@ -174,7 +175,7 @@ class Upgrades(OperatorCase):
                     "version 2 at 10.0.0.2 has 1")
 
     def test_a_default_search_finds_a_failed_upgrade_and_the_fix_holds(self):
-        report = self.search(self.replicas(self.UPGRADE + " refuses-old-data"), trials=60, code=1)
+        report = self.search(self.replicas(self.UPGRADE + " refuses-old-data"), code=1)
         self.assert_violates(report, "exits", "server exited")
         self.assertEqual(names_in(report["schedule"]), ["op", "upgrade"])
         tested = self.search(self.replicas(self.UPGRADE), trials=report["trials"])["tested"]
@@ -406,8 +407,7 @@ if os.fork() == 0:
 while True: link.recv(9)""")
         file = self.idle_servers("node x: python3 -S lease.py y", "node y: python3 -S lease.py x",
                                  "faults: partition", "spare: a b c")
-        self.assert_violates(self.search(file, "--no-shrink", trials=150, code=1), "exits",
-                             "server exited")
+        self.assert_violates(self.search(file, "--no-shrink", code=1), "exits", "server exited")
 
 
 class SeveralProcesses(OperatorCase):

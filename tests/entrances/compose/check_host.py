@@ -2,6 +2,7 @@
 import unittest
 
 from image_case import IDLE, ImageCase, script
+from seeds import trials_for
 
 RECREATE = ["sleep 1", "fault recreate a", "sleep 11", "fault restart a", "sleep 1"]
 REBOOT = ["sleep 1", "fault reboot b", "sleep 1", "fault restart b", "sleep 30"]
@@ -31,7 +32,8 @@ class Deployments(ImageCase):
                 f"node a: sh -c 'exec httpd -f -h {directory}'", "restart a: always",
                 "volume a: data /v", f"setup a: sh -c 'echo 1 > {directory}/n; sync'",
                 "client c: sleep 1", "final f: wget -q -O /dev/null a/n")
-            text = self.text("explore", cluster, "--trials=60", "--no-save", code=code)
+            text = self.text("explore", cluster, f"--trials={trials_for(code, 60)}", "--no-save",
+                             code=code)
             self.assertEqual("fault recreate a" in text or "recreate a at" in text, code == 1)
 
 

@@ -10,6 +10,8 @@ import unittest
 from pathlib import Path
 from typing import Any
 
+from seeds import line_with_seed
+
 PARTITA, COMPILED_NODE = (Path(each).resolve() for each in sys.argv[1:3])
 
 
@@ -19,8 +21,8 @@ class CommandCase(unittest.TestCase):
         shutil.copytree(Path(__file__).parent / "nodes", self.folder, dirs_exist_ok=True)
 
     def partita(self, line: str, code: int = 0) -> str:
-        done = subprocess.run([PARTITA, *shlex.split(line)], cwd=self.folder, text=True,
-                              capture_output=True, check=False)
+        done = subprocess.run([PARTITA, *shlex.split(line_with_seed(line))], cwd=self.folder,
+                              text=True, capture_output=True, check=False)
         self.assertEqual(done.returncode, code, f"{line}\n{done.stdout}{done.stderr}")
         return done.stderr if code == 2 else done.stdout
 

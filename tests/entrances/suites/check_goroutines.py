@@ -212,7 +212,7 @@ class Causes(GoCase):
         self.module({"A": 'connect(t, "a")', "B": 'connect(t, "b")', "C": 't.Fatal("refused")'},
                     "func connect(t *testing.T, name string) {", 't.Log("dialling", name)',
                     't.Fatal("refused") }')
-        text = subprocess.run([PARTITA, "test", "--trials=1", "--", "go", "test"],
+        text = subprocess.run([PARTITA, "test", "--seed=1", "--trials=1", "--", "go", "test"],
                               capture_output=True, text=True).stdout
         self.assertEqual(
             re.findall(r"(?m)^(?:always failing|    because|  with the same cause): (.*)", text),

@@ -15,6 +15,7 @@ import xml.etree.ElementTree as xml
 
 from case import PARTITA, ROOT
 from cluster_case import write
+from seeds import with_seed
 from suite_case import SuiteCase
 
 # `./suite NAME` runs one test, and `./suite` the first two, with the output of Go.
@@ -261,7 +262,7 @@ class Results(ListedCase):
 class Advice(ListedCase):
     # What the rows and `not tried` recommend, in addition to the options of the excuses.
     OPTIONS = ["--kinds kill,freeze,reset", "--set recovers=1h", "--watchdog 1m", "--keep-going",
-               "--budget 2s", "--delay-max 200ms", "--set no-excuse=all"]
+               "--budget 9m", "--delay-max 200ms", "--set no-excuse=all"]
     # Their excuses do not occur in a suite.
     OF_OTHER_ENTRANCES = {"--set disk-exits=fail", "--set setup-sync=off", "--first-id 1",
                           "--set clocks=equal"}
@@ -284,7 +285,8 @@ class Budget(ListedCase):
         self.assertIn(note, self.text("test", "--budget=1ms", *self.listed("start"), code=4))
         unreached = pathlib.Path(".partita/unreached")
         self.assertEqual(len(unreached.read_text().split()), 1)
-        self.assertNotIn(note, self.text("test", *self.listed("wrong", "start"), code=1))
+        self.assertNotIn(note, self.text("test", "--budget=9m", *self.listed("wrong", "start"),
+                                         code=1))
         self.assertEqual(unreached.read_text(), "")
 
 
@@ -326,7 +328,7 @@ class StoredFailures(ListedCase):
     def test_an_interrupted_run_continues(self):
         self.build("-DFIXED")
         words = self.listed("wrong", "timeout", "booking")
-        command = [PARTITA, "test", "--json", "--jobs=1", "--seed=1", "--trials=200", *words]
+        command = [PARTITA, *with_seed(["test", "--json", "--jobs=1", "--trials=200", *words])]
         with subprocess.Popen(command, stdout=subprocess.PIPE) as first:
             # The header of the file precedes the first test.
             while not any(it.stat().st_size > 64

@@ -5,6 +5,7 @@ import subprocess
 
 from case import PARTITA
 from cluster_case import ClusterCase
+from seeds import with_seed
 
 
 class SuiteCase(ClusterCase):
@@ -15,9 +16,9 @@ class SuiteCase(ClusterCase):
 
     def search(self, *words, code, trials=200):
         """The tests by name. The search of each ends at its first failure, or after its trials."""
-        options = [] if "--once" in words else ["--seed=1", f"--trials={trials}"]
-        result = subprocess.run([PARTITA, "test", "--json", "--jobs=1", *options, *words],
-                                capture_output=True, text=True)
+        options = [] if "--once" in words else [f"--trials={trials}"]
+        command = with_seed(["test", "--json", "--jobs=1", *options, *words])
+        result = subprocess.run([PARTITA, *command], capture_output=True, text=True)
         self.assertEqual(result.returncode, code, result.stdout + result.stderr)
         self.result = json.loads(result.stdout)
         return {it["name"]: it for it in self.result["tests"]}

@@ -257,7 +257,7 @@ class Services(SetCase):
 
     def test_a_default_search_finds_the_broken_server(self):
         report = self.search(self.replicas("no-write", "faults: kill, at most 1", "recovers: 5s",
-                                           "converges: off"), "--trials=20", "--no-shrink", code=1)
+                                           "converges: off"), "--no-shrink", code=1)
         self.assertEqual(report["violation"]["kind"], "server does not serve")
 
 

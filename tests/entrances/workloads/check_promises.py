@@ -5,6 +5,7 @@ import sys
 import unittest
 
 from cluster_case import ClusterCase, write
+from seeds import trials_for
 
 STORE = sys.argv.pop(1)
 # A server of a set in its memory. Each request is one line, and `get` is answered with all numbers.
@@ -66,7 +67,7 @@ class PromiseCase(ClusterCase):
                            code=code)
 
     def search(self, file, trials=60, code=0):
-        return self.report("explore", file, "--seed=1", f"--trials={trials}", "--no-save",
+        return self.report("explore", file, f"--trials={trials_for(code, trials)}", "--no-save",
                            code=code)
 
     def assert_violates(self, report, name, kind):
@@ -135,7 +136,7 @@ class Availability(PromiseCase):
 
     def test_a_cluster_that_needs_one_server_is_found_and_a_quorum_holds(self):
         lines = "available: 10s", "converges: off", self.FAULTS
-        report = self.search(self.servers("a 1 all", *lines), trials=12, code=1)
+        report = self.search(self.servers("a 1 all", *lines), code=1)
         self.assert_violates(report, "availability", "outage")
         self.assertIn("only a had a fault", report["violation"]["explanation"])
         self.search(self.servers("a,b,c 2 all", *lines), trials=12)

@@ -113,14 +113,14 @@ TEST_F(two_nodes_on_a_bad_network, reliable_messages_survive_repeated_resets) {
     start();
     constexpr std::uint64_t last = 400;
     send_numbers(last, 2'000, 2ms, {.reliable = true});
-    while (sent_ < last) {
+    constexpr std::size_t resets_min = 3;
+    while (sent_ < last || proxy_of_n2.resets() < resets_min) {
         proxy_of_n2.reset_all();
         proxy_of_n1.reset_all();
         std::this_thread::sleep_for(40ms);
     }
     EXPECT_TRUE(eventually([this] { return received_.count() >= last; })) << received_.count();
     EXPECT_EQ(received_.values(), up_to(last));
-    EXPECT_GE(proxy_of_n2.resets(), 3U);
 }
 
 TEST_F(two_nodes_on_a_bad_network, plain_messages_may_be_lost_by_resets_but_keep_their_order) {

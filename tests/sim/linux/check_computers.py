@@ -7,6 +7,7 @@ import unittest
 
 from case import PARTITA
 from cluster_case import ClusterCase, write
+from seeds import FIRST_SEED, trials_for
 
 # Prints the result of each form of each instruction. The table has the bytes of `rdrand`.
 DICE = r"""#include <stdio.h>
@@ -116,7 +117,7 @@ class Instructions(ComputerCase):
     def test_a_search_varies_them(self):
         coin = self.build("coin", 'int main(void) { unsigned it; asm("rdrand %0" : "=r"(it));'
                                   "return it % 32 == 3; }")
-        self.partita("explore", "--seed=1", "--trials=900", "--", coin, code=1)
+        self.partita("explore", "--", coin, code=1)
 
     def test_a_search_with_coverage_passes_them(self):
         self.partita("explore", "--trials=5", "--coverage", "--", self.build("dice", DICE, "-g"))
@@ -137,8 +138,9 @@ class Policies(ComputerCase):
         return " ".join((result.stdout + result.stderr).split())
 
     def search(self, limits, code):
-        return self.confined(limits, "explore", "--seed=1", "--trials=100", "--no-save", "--",
-                             self.build("race", RACE), code=code)
+        return self.confined(limits, "explore", f"--seed={FIRST_SEED}", "--no-save",
+                             f"--trials={trials_for(code, 100)}", "--", self.build("race", RACE),
+                             code=code)
 
     def test_the_doctor_finds_a_planted_race(self):
         self.assertEqual(self.report("doctor"), {"verdict": "supported",

@@ -66,13 +66,12 @@ for letter in b'ab': os.pwrite(file, bytes([letter]) * {8 * PAGE}, 0), os.fsync(
 
     def test_both_searches_find_the_torn_write(self) -> None:
         for words in (("exhaust", "--with=sleep 1", "--kinds=kill=1:100ms"),
-                      ("explore", "--kinds=kill", "--trials=200")):
+                      ("explore", "--kinds=kill")):
             text = self.partita(words[0], self.store(), *words[1:], "--jobs=1", code=1)
             self.assertRegex(text, r"kill n1 at write f #\d pages ")
 
     def test_such_a_failure_needs_no_power_loss(self) -> None:
-        text = self.partita("explore", self.store(), "--kinds=crash,writeback", "--trials=300",
-                            "--jobs=1", code=1)
+        text = self.partita("explore", self.store(), "--kinds=crash,writeback", "--jobs=1", code=1)
         self.assertIn("needs no power loss", text)
 
 

@@ -8,6 +8,7 @@ import unittest
 from typing import Iterator
 
 from case import PROGRAMS, Case
+from seeds import trials_for
 from programs.disk_rules import CASES
 
 RULES = PROGRAMS / "disk_rules.py"
@@ -154,7 +155,7 @@ else:
     def explore(self, server, *options, code):
         pathlib.Path("server.sh").write_text(server + "\nsleep 9999")
         pathlib.Path("a.cluster").write_text("app processes\nnode db: sh server.sh\n")
-        return self.partita("explore", "a.cluster", "--seed=1", f"--trials={600 if code else 100}",
+        return self.partita("explore", "a.cluster", f"--trials={trials_for(code, 100)}",
                             "--no-save", "--first-start", *options, code=code)
 
     def test_a_search_damages_files_only_on_request(self):

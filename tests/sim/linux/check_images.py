@@ -182,10 +182,12 @@ class Cache(UnpackingCase):
     def test_pruning_keeps_what_is_in_use_or_was_used_recently(self):
         cluster = self.machines("node a: sleep 1000")
         self.files(write_image("other", [file("a")]))
-        search = self.start("explore", cluster, "--trials=100000000", "--jobs=1", "--no-save")
-        while len(self.cached()) < 2:
+        search = self.start("explore", cluster, "--seed=1", "--trials=100000000", "--jobs=1",
+                            "--no-save", "--trial-log=trials")
+        # A search that has run a trial has locked its image.
+        while not os.path.exists("trials") or os.path.getsize("trials") == 0:
             self.assertIsNone(search.poll())
-        time.sleep(0.2)  # it locks the image just after the image has appeared
+            time.sleep(0.01)
         self.assertIn("0 images removed", self.partita("images", "--prune", "--unused-for=1h"))
         self.assertIn("oci:other\n1 image removed", self.partita("images", "--prune"))
         self.assertEqual([it["names"] for it in self.cached()], [["oci:image"]])

@@ -13,6 +13,7 @@ import unittest.mock
 from case import PARTITA
 from cluster_case import write
 from image_case import ImageCase, directory, file, hard_link, link, program, script
+from seeds import ENOUGH_TRIALS, FIRST_SEED
 
 LOOK = """echo $$ $PPID $(id -u) $(id -G) $HOME $PWD $A $(umask)
 kill 1; kill -9 1; echo alive
@@ -72,7 +73,8 @@ class Containers(PodmanCase):
         inside = subprocess.run(
             ["podman", "run", "--rm", "--user=65534", "--cap-drop=ALL", "-v", ".:/project:ro",
              "-w", "/project", "-e", "HOME=/tmp", "localhost/partita", "partita", "explore",
-             cluster, "--seed=1", "--no-save", "--json"], capture_output=True, text=True)
+             cluster, f"--seed={FIRST_SEED}", f"--trials={ENOUGH_TRIALS}", "--no-save", "--json"],
+            capture_output=True, text=True)
         self.assertEqual(inside.returncode, 1, inside.stderr)
         outside = self.report("explore", cluster, "--no-save", code=1)
         self.assertEqual(json.loads(inside.stdout)["digest"], outside["digest"])

@@ -141,7 +141,7 @@ class Surveys(ClusterCase):
 
     def test_a_suite_and_a_campaign_name_the_missing_stalls_too(self):
         self.build(CHECKSUM)
-        self.assertRegex(self.text("test", "--jobs=1", "--budget=3s", "--", "./shop"),
+        self.assertRegex(self.text("test", "--jobs=1", "--trials=30", "--", "./shop"),
                          NO_INSTRUCTIONS)
         write("a.campaign", "explore program --set command=./shop --seeds 1..1 --trials 30",
               "test --seeds 1..1 --trials 30 -- ./shop")

@@ -5,6 +5,7 @@ import unittest
 
 from cluster_case import write
 from image_case import IDLE, POWER_LOSS, ImageCase, compiled, directory, file, script
+from seeds import trials_for
 
 # Prints each new state of the volume.
 WATCH = """while sleep 0.25; do
@@ -115,7 +116,8 @@ class PowerLosses(VolumeCase):
                 f"node a: sh -c '{writer}; sleep 1000'", "ready a: test -e /once",
                 "volume a: data /v", "volume f: data /v",
                 "final f: sh -c 'test ! -e /v/a || test -s /v/a'", "faults: crash")
-            self.partita("explore", cluster, "--trials=200", "--no-save", code=code)
+            self.partita("explore", cluster, f"--trials={trials_for(code, 200)}", "--no-save",
+                         code=code)
 
 
 class Locks(VolumeCase):
