@@ -143,6 +143,15 @@ class Shrinking(ScriptCase):
             self.partita("run", schedule("wait 1s", "fault crash db", "fault restart db", "wait 1s",
                                          f"keep db at write %*.log #{ordinal}"), code=code)
 
+    def test_a_fault_that_only_adds_to_the_ordinal_of_another_is_removed(self) -> None:
+        self.serve("[ -e busy ] && exit 1", "echo start > log; sync log", "sleep 1; date > clock",
+                   "sleep 1; touch busy; sync log; rm busy")
+        schedule("wait 20s", *(f"kill db at write clock #{it} for 1ms" for it in range(1, 5)),
+                 "kill db at sync log #6 for 1ms")
+        text = self.partita("shrink", "a.schedule", code=1).split("after:")[1]
+        self.assertEqual(re.findall(r"kill db .* #\d+", text.split("replay:")[0]),
+                         ["kill db at sync log #2"])
+
     def test_two_faults_remain_of_many(self) -> None:
         self.serve("now=$(($(date +%s) % 100))", "[ $now = 7 ] && touch marked",
                    "[ $now = 19 -a -e marked ] && exit 1")

@@ -53,7 +53,7 @@ struct followed_deviation {
     deviation line;
     bool is_detail = false;          ///< it has no effect until a later fault
     std::optional<duration> time{};  ///< nothing if the trial does not list its site
-    duration command_time{0};
+    duration landmark_time{0};
     std::uint64_t sites_skipped = 0;
 
     /// The deviation for another trial. Nothing if that has no such site.
@@ -61,7 +61,7 @@ struct followed_deviation {
         const std::vector<timed_site> sites = sites_of_stem(line.site, probe);
         if (sites.empty()) return std::nullopt;
         std::uint64_t ordinal = std::ranges::max(sites, {}, &timed_site::ordinal).ordinal;
-        if (const auto first = first_site_from(sites, command_time); first != sites.end())
+        if (const auto first = first_site_from(sites, landmark_time); first != sites.end())
             ordinal = std::min(ordinal, first->ordinal + sites_skipped);
         return deviation{line.action, site_label(line.site.parts().with_ordinal(ordinal)),
                          line.arguments};
@@ -122,21 +122,22 @@ std::string option_name_of(const std::string& word) {
 
 // ---- the stages ----
 
+/// What a deviation keeps when an earlier part of its schedule is removed.
+enum class landmark {
+    command,  ///< the number of like sites since the last command
+    time,
+};
+
 class launch_remover {
    public:
     launch_remover(const application& app, shrink_outcome& failure, runner& trials,
                    const shrink_options& options)
-        : application_(app),
-          failure_(failure),
-
-          runner_(trials),
-          options_(options) {
-        // Enough to halve a long workload several times, with a probe for each candidate.
-        constexpr std::uint64_t trials_min = 64;
-        work_max_ = std::max(options.work_max, trials_min * failure.report.work);
-    }
+        : application_(app), failure_(failure), runner_(trials), options_(options) {}
 
     [[nodiscard]] schedule run(const schedule& start) {
+        // Enough to halve a long workload several times, with a probe for each candidate.
+        constexpr std::uint64_t trials_min = 64;
+        work_max_ = std::max(options_.work_max, trials_min * failure_.report.work);
         // The report must have the times of the sites.
         if (!adopt(start, run_trial(start))) return start;
         cut_tail();
@@ -146,6 +147,17 @@ class launch_remover {
         remove_commands_of_faults();
         remove_options();
         return failure_.smallest;
+    }
+
+    void remove_faults_before_deviations() {
+        constexpr std::uint64_t trials_max = 24;
+        work_max_ = trials_max * failure_.report.work;
+        landmark_ = landmark::time;
+        const schedule start = failure_.smallest;
+        if (!adopt(start, run_trial(start))) return;
+        keep_last_deviation();
+        remove_deviations();
+        remove_fault_steps();
     }
 
    private:
@@ -166,6 +178,20 @@ class launch_remover {
             attempt(draft);
             if (current_.steps.tail.size() != size) low = size + 1;
         }
+    }
+
+    /// The last one moves no other site, so the failure needs it, and often nothing else.
+    void keep_last_deviation() {
+        if (current_.deviations.empty()) return;
+        loose_schedule draft = current_;
+        draft.deviations.erase(
+            std::remove_if(draft.deviations.begin(), std::prev(draft.deviations.end()),
+                           [](const followed_deviation& it) { return !it.is_detail; }),
+            std::prev(draft.deviations.end()));
+        std::erase_if(draft.steps.steps,
+                      [](const auto& it) { return std::holds_alternative<fault_step>(it.second); });
+        draft.note_change(duration::min());
+        attempt(draft);
     }
 
     void remove_deviations() {
@@ -267,13 +293,18 @@ class launch_remover {
     /// Each fault moves the sites of the later ones, so each needs a probe: a trial with only the
     /// earlier faults. A probe that fails is an even better result.
     void attempt(const loose_schedule& draft) {
+        const auto moves = [&](const followed_deviation& it) {
+            return it.time && *it.time >= draft.changed_from;
+        };
+        // shrink() has tried the removals that move nothing.
+        if (landmark_ == landmark::time && std::ranges::none_of(draft.deviations, moves)) return;
         schedule candidate{failure_.smallest.application, draft.steps.in_order(), {}};
         std::string name = to_text(candidate);
         for (const followed_deviation& each : draft.deviations) name += to_text(each.line);
         if (!attempted_.insert(std::move(name)).second) return;
         std::optional<trial_report> probe;
         for (const followed_deviation& each : draft.deviations) {
-            if (!each.time || *each.time < draft.changed_from) {
+            if (!moves(each)) {
                 candidate.deviations.push_back(each.line);
                 continue;
             }
@@ -333,20 +364,21 @@ class launch_remover {
             std::ranges::find(sites, line.site.parts().ordinal(), &timed_site::ordinal);
         if (own == sites.end()) return entry;
         entry.time = own->time;
-        entry.command_time = std::min(own->time, duration{0});  // a first start precedes the steps
+        entry.landmark_time = std::min(own->time, duration{0});  // a first start precedes the steps
         for (const auto each : current_.steps_where(is_launch())) {
-            if (each->first <= own->time) entry.command_time = each->first;
+            if (each->first <= own->time) entry.landmark_time = each->first;
         }
-        const std::uint64_t first = first_site_from(sites, entry.command_time)->ordinal;
+        if (landmark_ == landmark::time) entry.landmark_time = own->time;
+        const std::uint64_t first = first_site_from(sites, entry.landmark_time)->ordinal;
         entry.sites_skipped = own->ordinal - std::min(first, own->ordinal);
         return entry;
     }
 
     const application& application_;
     shrink_outcome& failure_;
-
     runner& runner_;
     const shrink_options& options_;
+    landmark landmark_ = landmark::command;
     loose_schedule current_;  // of failure_
     std::set<std::string> attempted_;
     std::uint64_t work_ = 0;
@@ -381,6 +413,14 @@ schedule with_fewer_launches(const application& app, const schedule& start, shri
         start.steps, [&](const step& it) { return has_effect(app, it, command_effect::launch); });
     if (launches <= 1 && !(app.runs_programs && is_filled_with_faults(start))) return start;
     return launch_remover(app, failure, trials, options).run(start);
+}
+
+std::optional<schedule> without_shifting_faults(const application& app, shrink_outcome failure,
+                                                runner& trials, const shrink_options& options) {
+    const std::size_t count = fault_count(failure.smallest);
+    launch_remover(app, failure, trials, options).remove_faults_before_deviations();
+    if (fault_count(failure.smallest) == count) return std::nullopt;
+    return std::move(failure.smallest);
 }
 
 void add_simpler_launches(const application& app, const schedule& failing,

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <vector>
 
 #include <partita/schedules/shrink.hpp>
@@ -17,6 +18,13 @@ namespace partita::detail {
 /// exception loses none.
 [[nodiscard]] schedule with_fewer_launches(const application&, const schedule& start,
                                            shrink_outcome& failure, runner&, const shrink_options&);
+
+/// A fault can be needed only for the ordinal of a later one: a server syncs its log at each start,
+/// so without the first kill, `sync log #11` is another event or none. Removes such faults from a
+/// result of shrink(), and moves each later deviation to the like site at its time. Returns nothing
+/// if the failure needs all faults.
+[[nodiscard]] std::optional<schedule> without_shifting_faults(const application&, shrink_outcome,
+                                                              runner&, const shrink_options&);
 
 /// Appends the schedules in which one such command has fewer words, or an option `NAME=NUMBER` has
 /// half of its value. Only a command's precondition can tell which of those are valid.

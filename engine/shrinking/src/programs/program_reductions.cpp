@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include <partita/faults/weaken.hpp>
@@ -62,6 +63,19 @@ void remove_launches(shrink_state& state) {
         with_fewer_launches(state.app, state.start, state.result, state.trials, state.steps);
 }
 
+void remove_shifting_faults(shrink_state& state) {
+    const schedule& failing = state.result.smallest;
+    // The sites of stalls have no times, and the next pass moves them.
+    if (!state.app.runs_programs || fault_count(failing) < 2 ||
+        stall_count(failing) == failing.deviations.size())
+        return;
+    std::optional<schedule> fewer =
+        without_shifting_faults(state.app, state.result, state.trials, state.steps);
+    if (!fewer) return;
+    state.start = std::move(*fewer);
+    remove_and_weaken(state);
+}
+
 void remove_stalls(shrink_state& state) {
     state.result =
         with_fewer_stalls(state.result, state.trials, state.steps, state.options.fixed_parameters);
@@ -80,8 +94,9 @@ void centre_faults(shrink_state& state) {
     state.result = centred_in_windows(state.app, state.result, state.trials);
 }
 
-constexpr std::array<shrink_pass, 5> program_passes{
-    remove_launches, remove_and_weaken, remove_stalls, remove_parameters, centre_faults};
+constexpr std::array<shrink_pass, 6> program_passes{remove_launches,        remove_and_weaken,
+                                                    remove_shifting_faults, remove_stalls,
+                                                    remove_parameters,      centre_faults};
 
 class program_reductions final : public reductions {
    public:
