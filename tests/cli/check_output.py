@@ -6,13 +6,14 @@ import unittest
 
 from case import PARTITA, PROGRESS
 from cluster_case import ClusterCase, write
+from seeds import with_seed
 
 SCREEN_LINES = 24
 
 
 class OutputCase(ClusterCase):
     def brief(self, *words, code=0):
-        result = subprocess.run([PARTITA, *words], capture_output=True, text=True)
+        result = subprocess.run([PARTITA, *with_seed(words)], capture_output=True, text=True)
         self.assertEqual(result.returncode, code, result.stdout + result.stderr)
         self.errors = PROGRESS.sub("", result.stderr)
         return result.stdout
@@ -34,7 +35,10 @@ class Results(OutputCase):
 
     def test_a_failure_ends_with_the_next_commands(self):
         self.brief("new", "shop", "--service")
-        text = self.brief("explore", "shop/test.cluster", "--seed=1", code=1)
+        # The clients repeat their requests while the service is frozen.
+        steps = "fault freeze payments", *["wait 700ms"] * 3, "fault thaw payments", "wait 1s"
+        text = self.brief("explore", "shop/test.cluster", "--trials=1",
+                          *(f"--with={it}" for it in steps), code=1)
         self.assert_fits(text)
         self.assertNotRegex(text, r"wait \S+\n +wait ")
         explain, replay = text.splitlines()[-2:]
