@@ -11,9 +11,6 @@ from collections.abc import Sequence
 FIRST_SEED = int(os.environ.get("PARTITA_TEST_SEED", "1"))
 # For a search that ends at its first failure. Only a test that fails spends them.
 ENOUGH_TRIALS = 20_000
-# For a test of `--budget`, which takes the first that suffices: a busy computer may not have
-# reached the interesting moment within a short one.
-BUDGETS = "1s", "4s", "16s", "64s"
 
 SEED_OPTION = re.compile(r"--seeds?[ =][\d.]+")
 

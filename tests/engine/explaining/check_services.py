@@ -10,7 +10,7 @@ import unittest
 
 from case import EXAMPLES, PARTITA
 from cluster_case import ClusterCase, write
-from seeds import FIRST_SEED
+from seeds import ENOUGH_TRIALS, FIRST_SEED
 
 LOST_REPLY = 'crash payments at send payments -> alice "200 for POST /charges" #2 for 1ms'
 
@@ -25,7 +25,10 @@ class ServiceCase(ClusterCase):
 
 class NewService(ServiceCase):
     def test_its_pytest_file_fails_with_a_page_and_passes_after_the_fix(self):
-        # The project draws a seed in each run, and this test must not.
+        # The project draws a seed in each run and has a budget of real time. This test must not.
+        file, = pathlib.Path().glob("test_*.py")
+        file.write_text(re.sub(r'"--budget", "\w+"', f'"--trials={ENOUGH_TRIALS}"',
+                               file.read_text()))
         wrapper = write("bin/partita", "#!/bin/sh",
                         f'exec {shlex.quote(PARTITA)} "$@" --seed={FIRST_SEED}')
         os.chmod(wrapper, 0o755)

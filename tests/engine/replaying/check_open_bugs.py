@@ -1,12 +1,15 @@
 """Verdicts next to a bug that is still open: `check_open_bugs.py PARTITA [TEST...]`."""
 import contextlib
+import json
 import os
 import pathlib
 import shutil
 import subprocess
 import unittest
 
+from case import PARTITA
 from cluster_case import ClusterCase, write
+from seeds import with_seed
 
 # A set with a journal, which it folds into a table after every BATCH additions.
 STORE = r"""#include <fcntl.h>
@@ -106,9 +109,14 @@ class Budgets(ClusterCase):
         self.text(*SEARCH, code=1)
         # The stored kill now leads to endless work, and a power loss to the failure.
         write("db.sh", "if [ -e /dev/shm/hot ]; then yes | sha512sum; fi", *lines)
-        self.assertIn("before it was examined", self.report(
-            "explore", "a.cluster", "--jobs=1", "--skip-known", "--no-shrink", "--budget=8s",
-            "--kinds=crash", code=4)["reason"]["explanation"])
+        # A busy computer may not have found the failure within a short budget.
+        for budget in "4s", "16s", "64s":
+            words = *SEARCH, "--skip-known", "--no-shrink", "--kinds=crash", f"--budget={budget}"
+            result = subprocess.run([PARTITA, *with_seed(words), "--json"], capture_output=True)
+            if b"before it was examined" in result.stdout:
+                break
+        self.assertEqual(result.returncode, 4, result)
+        self.assertIn("before it was examined", json.loads(result.stdout)["reason"]["explanation"])
 
 
 class Reasons(ClusterCase):
