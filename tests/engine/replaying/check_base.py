@@ -13,7 +13,7 @@ import unittest
 import unittest.mock
 
 from cluster_case import SERVER, ClusterCase, write
-from seeds import trials_for
+from seeds import ENOUGH_TRIALS, trials_for
 
 BUGGY, FIXED = (os.path.abspath(sys.argv.pop(1)) for _ in range(2))
 FEW = "--neighbours=40"
@@ -262,8 +262,8 @@ class Searches(BaseCase):
     def test_a_test_that_always_fails_on_the_base_excuses_no_race(self) -> None:
         build("../base", checks=("other",))
         build(".", RACE)
-        self.text("test", "--trials=60", "--list=echo shop", "--run=./shop {}", "--base=../base",
-                  code=1)
+        self.text("test", f"--trials={ENOUGH_TRIALS}", "--list=echo shop", "--run=./shop {}",
+                  "--base=../base", code=1)
 
     def test_a_trial_that_only_the_change_makes_inconclusive_blocks_it(self) -> None:
         spin = "for (volatile int n = 0;;) n++;"
@@ -436,7 +436,7 @@ class Gate(BaseCase):
             build(".", f"{sides} if (other++) {name}(); else two();",
                   "void pay(void) {{ " + income + " }} pay();", checks=("visitors + income - 2",))
 
-        write("a.campaign", "explore --seed 2 --trials 60 -- ./shop")
+        write("a.campaign", f"explore --seed 2 --trials {ENOUGH_TRIALS} -- ./shop")
         build_with(RACE, ATOMIC)
         self.search()
         for code, *parts in (0, RACE, ATOMIC, "renamed"), (1, RACE, RACE), (1, ATOMIC, RACE):

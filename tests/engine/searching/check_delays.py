@@ -4,7 +4,7 @@ import subprocess
 import unittest
 
 from cluster_case import ClusterCase, write
-from seeds import FIRST_SEED, trials_for
+from seeds import ENOUGH_TRIALS, FIRST_SEED, trials_for
 
 PRELUDE = """#include <pthread.h>
 #include <stdio.h>
@@ -197,8 +197,8 @@ class Delays(DelayCase):
         write("usual.campaign", "explore program --set command=./test --trials 200")
         self.assertIn("sensitive to time",
                       self.text("campaign", "run", "usual.campaign", "--jobs=1"))
-        write("strict.campaign", "explore program --set command=./test --trials 200 "
-                                 "--delay-max 1s")
+        write("strict.campaign", "explore program --set command=./test --delay-max 1s "
+                                 f"--trials {ENOUGH_TRIALS}")
         self.text("campaign", "run", "strict.campaign", "--jobs=1", code=1)
 
     def test_a_process_with_one_thread_is_not_held_at_its_exit(self):
