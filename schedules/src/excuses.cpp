@@ -30,8 +30,8 @@ constexpr std::array all_excuses{
                "Partita restarted {} without a restart policy", ""},
     excuse_row{excuse::child_crash, "child-crash", "a child process crashed: {}",
                "--set children=on"},
-    excuse_row{excuse::ended_children, "ended-children",
-               "Partita ended the processes that {} left running", ""},
+    excuse_row{excuse::daemon, "daemon",
+               "what the processes that {} left running do after the wait for them", ""},
     excuse_row{excuse::goroutine_leak, "goroutine-leak",
                "goroutines were left blocked permanently at {}", ""},
     excuse_row{excuse::goroutine_check, "goroutine-check",
@@ -96,7 +96,6 @@ constexpr std::array all_excuses{
                ""},
     excuse_row{excuse::no_success, "no-success",
                "too few operations succeeded for the check to fail", ""},
-    excuse_row{excuse::overlap, "overlap", "commands failed when they overlapped", ""},
     excuse_row{excuse::survey, "survey", "a program failed only with the breakpoints of a survey",
                ""},
     excuse_row{excuse::determinism, "determinism", "a check of determinism in a new process", ""},
@@ -147,7 +146,7 @@ constexpr std::array merged_rules{
     rule_cases{"simulation", excuse::gap, excuse::real_time},
     rule_cases{"simulation", excuse::survey},
     rule_cases{"undecided-trial", excuse::drawn_wait, excuse::cut_trial},
-    rule_cases{"undecided-trial", excuse::setup_fault, excuse::overlap},
+    rule_cases{"undecided-trial", excuse::setup_fault, excuse::no_success},
     rule_cases{"neighbour", excuse::known_neighbour, excuse::overlapping_neighbour},
 };
 
@@ -218,7 +217,7 @@ bool is_routine_help(excuse id) {
 }
 
 bool is_skipped_check(excuse id) {
-    constexpr std::array skipped{excuse::goroutine_check, excuse::single_use,
+    constexpr std::array skipped{excuse::daemon, excuse::goroutine_check, excuse::single_use,
                                  excuse::uncertain_model, excuse::determinism};
     return std::ranges::count(skipped, id) != 0;
 }
@@ -232,7 +231,8 @@ std::vector<std::string> skipped_checks_in(const excuse_counts& counts) {
 }
 
 bool is_deleted_excuse(std::string_view name) {
-    constexpr std::array<std::string_view, 2> names{"first-start", "finished-service"};
+    constexpr std::array<std::string_view, 4> names{"first-start", "finished-service", "overlap",
+                                                    "ended-children"};
     return std::ranges::count(names, name) != 0;
 }
 

@@ -80,7 +80,7 @@ std::vector<node_id> await_children(live_trial& trial, const cluster_layout& clu
 void finish_children(live_trial& trial, const cluster_layout& cluster, duration bound) {
     for (const node_id each : await_children(trial, cluster, bound)) {
         excuse_log& excuses = resources_of(*trial.control()->find(each)).excuses;
-        if (!excuses.grant(excuse::ended_children, cluster.name_of(each)))
+        if (!excuses.grant(excuse::daemon, cluster.name_of(each)))
             throw bound_reached{"a program has left processes that do not end"};
     }
 }

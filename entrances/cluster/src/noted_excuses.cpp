@@ -1,6 +1,7 @@
 #include "noted_excuses.hpp"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <vector>
 
@@ -17,6 +18,24 @@
 namespace partita::detail {
 namespace {
 
+/// Nothing if a sanitizer has found more than the signal of a crash, which no test intends.
+std::optional<std::string> crash_in(const trace& log, const traced_event& event) {
+    const program_failure* const failure = log.failure_at(event);
+    const auto is_signal = [](const reported_error& it) {
+        return std::ranges::any_of(
+            std::array{"SEGV", "BUS", "ILL", "FPE", "stack-overflow"},
+            [&](const std::string& name) { return it.type.ends_with("Sanitizer: " + name); });
+    };
+    const bool has_report = failure != nullptr && failure->defect == program_defect::sanitizer;
+    if (has_report && (failure->errors.empty() || !std::ranges::all_of(failure->errors, is_signal)))
+        return std::nullopt;
+    if (const auto child = note_in<child_crash>(log, event))
+        return child->program + " by " + child->signal;
+    const auto child = note_in<child_finding>(log, event);
+    if (!child || !has_report) return std::nullopt;
+    return child->program + " by " + failure->errors.front().type;
+}
+
 /// A death test crashes a child in each run, and then passes. Returns the events of such crashes.
 std::vector<std::uint64_t> intended_crashes(live_trial& trial, supervised_resources& shared) {
     const auto is_failure = [](const auto& it) { return it.value.is_failure; };
@@ -29,15 +48,12 @@ std::vector<std::uint64_t> intended_crashes(live_trial& trial, supervised_resour
     const trace& log = trial.trace();
     for (const traced_event& each : log.events()) {
         has_exited = has_exited || note_in<program_exit>(log, each).has_value();
-        const auto child = note_in<child_crash>(log, each);
-        if (!child) continue;
-        const std::string symptom = child->program + " by " + child->signal;
-        const std::uint64_t count = ++counts[symptom];
-        const program_failure* const failure = log.failure_at(each);
-        const bool is_finding = failure != nullptr && failure->defect == program_defect::sanitizer;
-        if (!has_exited && !is_finding &&
+        const std::optional<std::string> symptom = crash_in(log, each);
+        if (!symptom) continue;
+        const std::uint64_t count = ++counts[*symptom];
+        if (!has_exited &&
             grant_by_experiment(shared, excuse::child_crash,
-                                count == 1 ? symptom : symptom + " #" + std::to_string(count)))
+                                count == 1 ? *symptom : *symptom + " #" + std::to_string(count)))
             events.push_back(each.id.value);
     }
     return events;
@@ -81,7 +97,7 @@ void grant_noted_excuses(live_trial& trial, const cluster_layout& cluster,
             excuses.grant(excuse::disk_log, cluster.name_of(each.node));
         const auto child = note_in<child_crash>(log, each);
         if (!child && !note_in<child_finding>(log, each)) continue;
-        if (child && parameters.is("children", automatic_value)) continue;  // see below
+        if (parameters.is("children", automatic_value)) continue;  // see below
         if (parameters.is("children", "off")) {
             excuses.grant(excuse::child_crash, "one of " + cluster.name_of(each.node));
         } else if (child && is_exit_at_disk_error(log, each, *child)) {

@@ -102,7 +102,7 @@ std::optional<finding> check_children(const name_map& hosts, const evidence& fac
     const auto explain = [&](const traced_event& event, const auto& child, const std::string& end) {
         return child.program + " (process " + std::to_string(child.process) + ") on " +
                host_name(hosts, event.node) + " " + end + description_of(facts.trace, event, "") +
-               "; if that is intended, as in a death test, pass --set children=off";
+               "; if that is intended, pass --set children=off";
     };
     auto crash = first_finding<child_crash>(
         facts.trace, [&](const auto& event, const auto& child) -> std::optional<finding> {
@@ -112,9 +112,11 @@ std::optional<finding> check_children(const name_map& hosts, const evidence& fac
             return finding{"child crashed", explain(event, child, "was killed by " + child.signal)};
         });
     if (crash) return crash;
-    return first_finding<child_finding>(facts.trace, [&](const auto& event, const auto& child) {
-        return finding{"child failed", explain(event, child, "failed")};
-    });
+    return first_finding<child_finding>(
+        facts.trace, [&](const auto& event, const auto& child) -> std::optional<finding> {
+            if (is_marked<intended_crash>(facts.trace, event)) return std::nullopt;
+            return finding{"child failed", explain(event, child, "failed")};
+        });
 }
 
 std::optional<finding> check_deadlocks(const name_map& hosts, const evidence& facts) {

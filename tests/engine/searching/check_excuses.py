@@ -145,7 +145,7 @@ class Adapters(ExcuseCase):
 
 class Processes(ExcuseCase):
     def test_a_process_that_is_left_running_is_named(self):
-        strict = "run", "--set=no-excuse=ended-children", "--", "sh", "-c"
+        strict = "run", "--set=no-excuse=daemon", "--", "sh", "-c"
         self.text(*strict, "sleep 5 &")
         for daemon in "sleep infinity &", "while sleep 1; do :; done &":
             with self.subTest(daemon):

@@ -170,7 +170,7 @@ class Searches(HidingCase):
                             "recovers: off", "faults: freeze:1s")
         others = (f"--without={it}" for it in ("sweep", "pool", "plain", "transitions"))
         self.assertIn("db was not ready",
-                      self.text("explore", file, *others, "--trials=100", code=INCONCLUSIVE))
+                      self.text("explore", file, *others, "--trials=400", code=INCONCLUSIVE))
 
     def test_a_command_of_the_setup_that_fails_after_a_fault(self):
         write("db.pl", LISTENER)
