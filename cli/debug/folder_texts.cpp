@@ -38,7 +38,7 @@ own | shared) ;;
     fi
     echo "To join the network: nsenter -t $$ -n${user:+ -U --preserve-credentials}" >&2
     PARTITA_NETWORK=own exec unshare --net $user sh -c \
-        'PATH=$PATH:/usr/sbin:/sbin ip link set lo up; exec "$@"' sh $drop sh "$0" "$@"
+        'PATH=$PATH:/usr/sbin:/sbin ip link set lo up || exit 125; exec "$@"' sh $drop sh "$0" "$@"
     ;;
 esac
 

@@ -22,8 +22,8 @@
 #include <partita/processes/call_support.hpp>
 #include <partita/processes/process_actor.hpp>
 #include <partita/runtime/node.hpp>
-#include <partita/schedules/excuses.hpp>
 #include <partita/text/legible.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/violation_kinds.hpp>
@@ -227,7 +227,7 @@ void add_calls(const trace& events, doctor_report& report) {
         (call.result == -ENOSYS ? report.absent : report.simulated).insert(call.name);
         const bool is_installed = call.path.starts_with("/usr/") || call.path.starts_with("/lib");
         if (call.name.starts_with("open") && call.result >= 0 && !is_installed)
-            report.files.insert(escaped(call.path));
+            report.files.insert(escaped(masked_output(call.path)));
     }
     report.threads = threads.size();
     for (const auto& each : events.notes<row_use>()) report.rows.insert(each.value.name);
@@ -250,7 +250,7 @@ doctor_report report_of(const application& app, const trace& events) {
     }
     for (const traced_event& each : events.events()) {
         if (const auto problem = sanitizer_finding(app.host_names, events, each))
-            report.crashes.insert(problem->explanation);
+            report.crashes.insert(masked_prose(problem->explanation));
     }
     return report;
 }

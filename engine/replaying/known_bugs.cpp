@@ -32,7 +32,7 @@ bool is_about(const application& app, const stored_schedule& entry) {
 /// Searches vary some parameters, and others only change what is printed, or differ by release.
 bool has_parameters_of(const application& app, const schedule& base, const schedule& entry) {
     using namespace partita::detail;
-    constexpr std::array<std::string_view, 22> incidental{processors_parameter,
+    constexpr std::array<std::string_view, 23> incidental{processors_parameter,
                                                           dump_parameter,
                                                           start_parameter,
                                                           loop_sites_parameter,

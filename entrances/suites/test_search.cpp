@@ -211,30 +211,29 @@ undisturbed_run test_search::run(std::vector<std::string> defaults) const {
     const auto begin = std::chrono::steady_clock::now();
     undisturbed_run first = run_with(isolation_);
     if (first.result.verdict == verdict::holds) return first;
-    const auto time_max = 5s + time_factor * (std::chrono::steady_clock::now() - begin);
-    std::vector<std::string> usual = defaults;
-    const auto run_also_with = [&](std::string setting) -> std::optional<undisturbed_run> {
-        isolation_options bounded = isolation_;
-        bounded.deadline = std::min(bounded.deadline, std::chrono::steady_clock::now() + time_max);
-        defaults = usual;
-        defaults.push_back(std::move(setting));
-        try {
-            return run_with(bounded);
-        } catch (const interrupted&) {
-            if (interruptions::came() != 0) throw;
-            return std::nullopt;
-        }
-    };
-    auto other = run_also_with(std::string(work_time_parameter) + "=off");
-    if (other && other->result.verdict != verdict::inconclusive &&
-        other->result.trace_hash != first.result.trace_hash) {
-        first = std::move(*other);
-        usual = defaults;
+    isolation_options bounded = isolation_;
+    const auto now = std::chrono::steady_clock::now();
+    bounded.deadline = std::min(bounded.deadline, now + 5s + time_factor * (now - begin));
+    defaults.push_back(std::string(work_time_parameter) + "=off");
+    try {
+        undisturbed_run second = run_with(bounded);
+        const bool says_more = second.result.verdict != verdict::inconclusive &&
+                               second.result.trace_hash != first.result.trace_hash;
+        if (says_more) first = std::move(second);
+    } catch (const interrupted&) {
+        if (interruptions::came() != 0) throw;
     }
     if (first.result.verdict != verdict::violated) return first;
     // The test may compare its directory with a path that was compiled into it.
-    other = run_also_with("real-directory=on");
-    return other && other->result.verdict == verdict::holds ? std::move(*other) : std::move(first);
+    defaults = first.defaults;
+    defaults.emplace_back("real-directory=on");
+    try {
+        undisturbed_run third = run_with(isolation_);
+        if (third.result.verdict == verdict::holds) return third;
+    } catch (const interrupted&) {
+        if (interruptions::came() != 0) throw;
+    }
+    return first;
 }
 
 test_findings test_search::run_once(bool tries_other_seeds) const {

@@ -92,7 +92,7 @@ constexpr std::array all_excuses{
     excuse_row{excuse::cut_trial, "cut-trial", "the budget ended before the verdict", ""},
     excuse_row{excuse::test_alone, "test-alone",
                "a test did not pass alone, so its calls had their faults among all tests", ""},
-    excuse_row{excuse::setup_fault, "setup-fault", "a step of the set-up did not survive a fault",
+    excuse_row{excuse::setup_fault, "setup-fault", "a `setup:` command did not survive a fault",
                ""},
     excuse_row{excuse::no_success, "no-success",
                "too few operations succeeded for the check to fail", ""},

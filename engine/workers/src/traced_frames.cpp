@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <partita/sim/event_groups.hpp>
+#include <partita/sim/masked_events.hpp>
 #include <partita/trials/gap_rule.hpp>
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/violation_kinds.hpp>
@@ -42,7 +43,7 @@ std::string handled_last(const trace& log, const name_map& hosts) {
     const std::string prefix = " while " + host_name(hosts, found->node);
     const std::string suffix = " (event " + std::to_string(found->id.value) + ")";
     if (found->kind == restart) return prefix + " came back" + suffix;
-    std::string text = found->type == nullptr ? "a wake-up" : log.message_text(*found);
+    std::string text = found->type == nullptr ? "a wake-up" : masked_message(log, *found);
     if (found->kind == invoke) text = "'" + std::string(log.text(*found)) + "'";
     if (found->kind == deliver) text += " from " + host_name(hosts, found->source.node);
     return prefix + " handled " + text + suffix;

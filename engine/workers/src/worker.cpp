@@ -29,6 +29,7 @@
 #include <partita/text/assert.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/shortage.hpp>
+#include <partita/trials/host_names.hpp>
 #include <partita/workers/interruptions.hpp>
 
 namespace partita::engine {
@@ -229,7 +230,7 @@ void prepare_repetition(const worker_end& end, unsigned& attempts, std::size_t* 
     if (++attempts >= attempts_max(end.hindrance)) {
         // A limit that is too low has little to do with the trial that has met it.
         const bool names_trial = trial != nullptr && end.kind != refusal_kind;
-        interruptions::stop_for(end.cause, names_trial ? to_text(*trial) : "");
+        interruptions::stop_for(end.cause, names_trial ? to_text(with_host_names({}, *trial)) : "");
     }
     // The processes of the last attempt must end first, and other programs may free something.
     if (is_repeated_shortage) std::this_thread::sleep_for(attempts * pause);

@@ -489,8 +489,6 @@ class cluster_actor final : public operated_actor {
             end_run(self, end) && ((end.status == 0 && !is_server) || grant(excuse::disk_exit));
         const bool may_be_job = end.status == 0 && host().may_finish() && !is_listening_;
         const bool has_finished = host().is_task && end.status == 0;
-        const bool is_in_setup =
-            options_.waits_for_setup && !resources_.has_ended_setup && !options_.has_start_sites;
         const std::optional<duration> pause = has_finished || has_crashed(end)
                                                   ? std::nullopt
                                                   : timing_.on_exit(self.now(), end.status);
@@ -510,7 +508,7 @@ class cluster_actor final : public operated_actor {
         } else if (has_finished) {
             resources_.finished.insert(self.node());
             self.note(task_done{});
-        } else if (may_be_job && is_in_setup) {
+        } else if (may_be_job && is_in_plain_setup()) {
             self.note(undeclared_task{host().address.name});
         } else if (pause && (end.status == 0 || grant(excuse::policy_exit))) {
             if (end.status != 0 && !resources_.late_exit && has_ended_start(self))
@@ -544,6 +542,13 @@ class cluster_actor final : public operated_actor {
     }
 
     void on_child_killed(context&) override { has_lost_child_ = true; }
+
+    /// Faults and an ageing belong to the trial, so what happens there is no mistake in the file.
+    [[nodiscard]] bool is_in_plain_setup() const {
+        return options_.waits_for_setup && !resources_.has_ended_setup &&
+               !options_.has_start_sites && parameters().is(aged_updates_parameter, "0") &&
+               parameters().is(aged_minutes_parameter, "0");
+    }
 
     /// Until then, a server may fail because those that it needs are not up yet.
     [[nodiscard]] bool has_ended_start(const context& self) const {

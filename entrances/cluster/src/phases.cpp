@@ -182,13 +182,7 @@ void judge_first_start(live_trial& trial, const cluster_layout& cluster,
                        const settings& parameters) {
     resources_of(trial, cluster).starting.clear();
     const trial_control& control = *trial.control();
-    // Like a `setup:` command, a task need not survive the fault of a server.
-    const auto is_of_server = [&](const auto& it) {
-        return it.value.is_failure && !cluster.host_of(it.node).is_task;
-    };
-    if (control.has_property("exits") &&
-        std::ranges::any_of(trial.trace().notes<program_exit>(), is_of_server))
-        trial.take("check exits");
+    if (control.has_property("exits")) trial.take("check exits");
     if (!control.has_property("recovers") || parameters.is("recovers", "off")) return;
     const auto starts = trial.trace().notes<program_start>();
     for (const auto& job : trial.trace().notes<job_failure>()) {
@@ -309,11 +303,6 @@ void set_up_cluster(live_trial& trial, const cluster_layout& cluster, const sett
         if (trial.control()->deviations_met() == 0) throw;
     }
     judge_first_start(trial, cluster, parameters);
-    const auto is_of_task = [&](const auto& it) {
-        return it.value.is_failure && cluster.host_of(it.node).is_task;
-    };
-    if (std::ranges::any_of(trial.trace().notes<program_exit>(), is_of_task))
-        (void)resources_of(trial, cluster).excuses.grant(excuse::setup_fault);
     throw bound_reached{setup_failed};
 }
 

@@ -14,14 +14,6 @@
 /// How a trial of a cluster starts an experiment, and how it knows that it is a variant in one.
 namespace partita::detail {
 
-/// Like excuse_log::grant(), but the excuse must first win its experiment. Call between two events.
-[[nodiscard]] inline bool grant_by_experiment(supervised_resources& shared, excuse id,
-                                              const std::string& subject,
-                                              const std::vector<std::string>& places = {}) {
-    return !shared.excuses.refuses(id) && shared.lab->wins_experiment({id, subject}, places) &&
-           shared.excuses.grant(id, subject);
-}
-
 [[nodiscard]] inline std::string_view side_mode_of(const settings& parameters) {
     return parameters.has(side_trial_parameter) ? parameters.value(side_trial_parameter)
                                                 : std::string_view();
@@ -40,6 +32,17 @@ namespace partita::detail {
     const std::string_view mode = side_mode_of(parameters);
     if (!mode.starts_with(interruption_prefix)) return std::nullopt;
     return parse_number(mode.substr(interruption_prefix.size()));
+}
+
+/// Like excuse_log::grant(), but the excuse must first win its experiment. Call between two events.
+/// A side trial answers one question, and so starts no further one.
+[[nodiscard]] inline bool grant_by_experiment(supervised_resources& shared, excuse id,
+                                              const std::string& subject,
+                                              const std::vector<std::string>& places = {}) {
+    const bool is_side_trial = omits_restarts(shared) || omits_written_clients(shared);
+    return !shared.excuses.refuses(id) &&
+           (is_side_trial || shared.lab->wins_experiment({id, subject}, places)) &&
+           shared.excuses.grant(id, subject);
 }
 
 }  // namespace partita::detail

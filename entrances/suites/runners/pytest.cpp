@@ -21,7 +21,11 @@ word_list pytest_variables() {
            user_variables({"PYTEST_ADDOPTS", "PYTEST_PLUGINS", "PYTEST_DISABLE_PLUGIN_AUTOLOAD"});
 }
 
-word_list with_pytest_plugin(const word_list& command) {
+word_list with_pytest_plugin(word_list command) {
+    // As an argument of `env`, it replaces the path that has the plug-in.
+    for (std::string& each : command) {
+        if (each.starts_with("PYTHONPATH=")) each.append(":").append(suite_directory);
+    }
     return with_options(command, {"-p", "partita_pytest"});
 }
 

@@ -11,6 +11,7 @@
 #include <partita/processes/program_start.hpp>
 #include <partita/text/encoding.hpp>
 #include <partita/text/list.hpp>
+#include <partita/text/masks.hpp>
 
 namespace partita::engine::suites {
 namespace {
@@ -94,7 +95,8 @@ std::string put_variables(const std::string& name, const word_list& variables) {
     for (const std::string& each : variables) {
         const std::string own_name = each.substr(0, each.find('='));
         const auto value = value_in_trial(own_name, each.substr(own_name.size() + 1));
-        if (value) fields.append(own_name).append("=").append(*value).push_back('\0');
+        if (value)
+            fields.append(own_name).append("=").append(masked_output(*value)).push_back('\0');
     }
     const fs::path file = own_path(name).lexically_normal();
     put_own_file(file, fields, false);

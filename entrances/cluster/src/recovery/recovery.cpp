@@ -460,8 +460,7 @@ class recovery {
             const auto job = note_in<job_failure>(log, event);
             if (job && may_refuse_probes(event.node)) {
                 std::erase(probing, event.node);
-            } else if (job && cluster_.host_of(event.node).role != host_role::setup &&
-                       !cluster_.host_of(event.node).is_task) {
+            } else if (job && cluster_.host_of(event.node).role != host_role::setup) {
                 // A failed `setup:` command says nothing about the servers.
                 failure.emplace(event.node, job->description);
             }

@@ -94,6 +94,9 @@ function skipPlainScripts() {
     const {registerHooks} = /** @type {any} */ (require("module"));
     const {pathToFileURL} = require("url");
     const root = executionAsyncResource();  // the parent of all tests has loaded this file
+    const options = [...process.execArgv, process.env.NODE_OPTIONS].join(" ");
+    if (registerHooks === undefined && /test-isolation[= ]none/.test(options))
+        throw new Error("this Node.js cannot list tests without isolation; remove that option");
     registerHooks?.({
         load(/** @type {string} */ url, /** @type {any} */ context, /** @type {any} */ next) {
             const entry = root.entryFile;

@@ -87,6 +87,8 @@ experiment_answer yes_if(bool condition, const trial_report& report) {
 }
 
 experiment_answer has_no_failure(const trial_report& report, const granted_excuse&) {
+    // Such a verdict stands for a failure that is in doubt.
+    if (report.violation && report.violation->excuse) return experiment_answer::undecided;
     return yes_if(report.verdict != verdict::violated && !has_ended_early(report), report);
 }
 

@@ -10,8 +10,10 @@
 
 #include <partita/processes/program_start.hpp>
 #include <partita/runtime/progress.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
+#include <partita/text/secrets.hpp>
 
 #include "../../processor/facts.hpp"
 #include "../../protocol/machine_records.hpp"
@@ -74,7 +76,7 @@ void set_from_file(launch& start, const machine_files& files, const std::string&
         });
         if ((name == "PATH=" || name == "LD_LIBRARY_PATH=") && earlier != start.variables.end())
             each += ":" + earlier->substr(name.size());
-        if (!name.empty()) start.set(each);
+        if (!name.empty()) start.set(unmasked(each, known_secrets()));
     }
 }
 
