@@ -19,6 +19,10 @@ std::string assignment_for(const std::string& argument) {
     const auto fits = [&](char it) {
         return it == '_' || is_digit(it) || (it >= 'a' && it <= 'z') || (it >= 'A' && it <= 'Z');
     };
+    if (is_secret && name.find('=') != std::string::npos) {
+        throw failure("--env: found " + shown(argument.substr(0, argument.find('='))) +
+                      " with a value, expected secret:NAME, with the value in the environment");
+    }
     if (name.empty() || is_digit(name.front()) || !std::ranges::all_of(name, fits))
         throw failure("--env: found " + shown(name) + ", expected NAME, NAME=VALUE or secret:NAME");
     const char* const value = name != argument && !is_secret ? argument.c_str() + name.size() + 1

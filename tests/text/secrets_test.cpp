@@ -35,6 +35,7 @@ TEST(secrets, escaped_and_encoded_forms_are_masked) {
     const std::string value = R"(a"b&c d<e#f)";
     EXPECT_EQ(masked_with(value, R"("a\"b&c d<e#f")"), R"("{secret:KEY~json}")");
     EXPECT_EQ(masked_with(value, "a&quot;b&amp;c d&lt;e#f"), "{secret:KEY~xml}");
+    EXPECT_EQ(masked_with(value, "a\"b&c\\x20d<e#f"), "{secret:KEY~label}");
     EXPECT_EQ(masked_with(value, "?a%22b%26c%20d%3Ce%23f"), "?{secret:KEY~url}");
     // The users are al, bob and anna.
     EXPECT_EQ(masked_with("Xk29fjqpZ", "Basic YWw6WGsyOWZqcXBa"), "Basic YWw6{secret:KEY~base64}");

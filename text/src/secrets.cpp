@@ -8,6 +8,7 @@
 #include <partita/text/json.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/program_failure.hpp>
+#include <partita/text/quote.hpp>
 
 #include "secret_forms.hpp"
 
@@ -79,6 +80,15 @@ std::string xml_escaped(std::string_view value) {
     return text;
 }
 
+/// As the label of a site has the name of a file.
+std::string label_escaped(std::string_view value) {
+    std::string text;
+    for (const char each : value)
+        text +=
+            each == ' ' || each == '\t' || each == '\\' ? hex_escape(each) : std::string(1, each);
+    return text;
+}
+
 std::string in_capitals(std::string_view value) {
     std::string text(value);
     for (char& each : text) {
@@ -94,6 +104,7 @@ constexpr std::array all_forms{
     secret_form{"", [](std::string_view it) { return std::string(it); }},
     secret_form{"~password", password_in}, secret_form{"~url", url_encoded},
     secret_form{"~json", json_escaped}, secret_form{"~xml", xml_escaped},
+    secret_form{"~label", label_escaped},
     // As in the identity of a failure.
     secret_form{"~words", stable_words, variant_bytes_min},
     secret_form{"~capitals", in_capitals, variant_bytes_min},
