@@ -13,13 +13,12 @@
 
 #include "cluster_timers.hpp"
 #include "command_group.hpp"
-#include "containers/declared_ports.hpp"
 #include "containers/restart_timing.hpp"
 #include "disk_errors.hpp"
 #include "job_reports.hpp"
+#include "machine_view.hpp"
 #include "operations/operated_actor.hpp"
 #include "request_watch.hpp"
-#include "side_modes.hpp"
 #include "tests/call_crash.hpp"
 #include "workload/adapter_server.hpp"
 #include "workload/workload_clients.hpp"
@@ -38,7 +37,7 @@ class cluster_actor final : public operated_actor {
         const auto next = [this] { return next_job(); };
         const auto start = [this](context& self, const word_list& command, const job_options& job) {
             boot_once(self);
-            start_job(self, command, clients_ ? job : with_usual_input(job));
+            start_job(self, command, clients_ ? job : view().with_usual_input(job));
         };
         const auto kill = [this](context& self, job_id job) { kill_job(self, job); };
         const auto write = [this](context& self, job_id job, std::string_view bytes) {
@@ -130,11 +129,7 @@ class cluster_actor final : public operated_actor {
             const job_id job = group_ ? group_->oldest() : 0;
             note_waits(self, job != 0 ? inspect_job(self, job) : inspect_program(self));
         } else if (type == message_type_of<sync_files>) {
-            const bool syncs = options_.is_one_program ||
-                               parameters().is(setup_sync_parameter, "on") ||
-                               (host().has_spared_start &&
-                                parameters().is(setup_sync_parameter, spared_starts_value));
-            if (syncs && sync_disk(self)) grant(excuse::setup_sync);
+            if (view().syncs_setup() && sync_disk(self)) grant(excuse::setup_sync);
             apply_late_seed();
             resources_.has_ended_setup = true;
         } else if (type == message_type_of<probe_timeout>) {
@@ -145,7 +140,7 @@ class cluster_actor final : public operated_actor {
         } else if (type == message_type_of<restart_timeout>) {
             restart_if_disk_works(self);
         } else {
-            if (carries_data(type)) count_data(self, message.source.node);
+            if (carries_data(type)) view().record_data(self, message.source.node);
             return process_actor::on_envelope(self, message);
         }
         return handling::handled;
@@ -155,6 +150,8 @@ class cluster_actor final : public operated_actor {
     [[nodiscard]] const cluster_host& host() const { return options_.host; }
 
     [[nodiscard]] const settings& parameters() const { return *resources_.parameters; }
+
+    [[nodiscard]] machine_view view() const { return {options_, resources_, clients_.has_value()}; }
 
     bool grant(excuse id) { return resources_.excuses.grant(id, host().address.name); }
 
@@ -171,22 +168,8 @@ class cluster_actor final : public operated_actor {
                                   });
     }
 
-    /// Returns whether it is a written client in a side trial without those, and then ends it.
-    bool is_left_out(context& self) {
-        if (host().role == host_role::server || clients_ || !omits_written_clients(resources_))
-            return false;
-        self.note(program_exit{false, host().address.name + " is left out"});
-        return true;
-    }
-
     [[nodiscard]] const std::vector<word_list>& commands() const {
         return is_probing_ ? host().probes : host().setup;
-    }
-
-    /// In a container, only an adapter has a standard input that stays open.
-    [[nodiscard]] job_options with_usual_input(job_options options) const {
-        if (host().program.container && !options.input) options.input = "";
-        return options;
     }
 
     [[nodiscard]] adapter_server::machine server_machine() {
@@ -230,14 +213,6 @@ class cluster_actor final : public operated_actor {
         if (!is_in_setup) apply_late_seed();
     }
 
-    void count_data(context& self, node_id sender) {
-        if (clients_) resources_.last_answerer = sender;
-        // The packets of a long reply arrive together.
-        const time_point last = std::exchange(resources_.last_data[self.node()], self.now());
-        if (last != self.now() && host().role == host_role::client) ++resources_.replies;
-        if (host().role == host_role::client && !clients_) resources_.has_acknowledged = true;
-    }
-
     void apply_late_seed() {
         if (!options_.has_late_seed) return;
         resources_.has_used_late_seed = true;
@@ -246,12 +221,12 @@ class cluster_actor final : public operated_actor {
     }
 
     void start_finals(context& self) {
-        if (is_left_out(self)) return;
+        if (view().leaves_out(self)) return;
         return group_ ? group_->start_final_clients(self) : start(self);
     }
 
     void start(context& self) override {
-        if (state().is_held || is_left_out(self)) return;
+        if (state().is_held || view().leaves_out(self)) return;
         if (host().is_group) return group_->start_clients(self);
         if (clients_) return clients_->start(self);
         if (host().role == host_role::server) on_restart(self);
@@ -300,7 +275,7 @@ class cluster_actor final : public operated_actor {
         const start_hook& hook = host().hooks[hook_++];
         self.note(setup_start{shell_line(hook.command)});
         hook_job_ = next_job();
-        start_job(self, hook.command, with_usual_input({.user = hook.user}));
+        start_job(self, hook.command, view().with_usual_input({.user = hook.user}));
     }
 
     void on_hook_exit(context& self, const program_end& end) {
@@ -354,7 +329,7 @@ class cluster_actor final : public operated_actor {
         job_timer_ = self.send_after(time_max, job_timeout{});
         // The job may end, and the next one begin, before start_job() returns.
         const std::uint64_t number = ++jobs_started_;
-        const job_id job = start_job(self, command, with_usual_input({}));
+        const job_id job = start_job(self, command, view().with_usual_input({}));
         if (number == jobs_started_) job_ = job;
     }
 
@@ -508,17 +483,12 @@ class cluster_actor final : public operated_actor {
         } else if (has_finished) {
             resources_.finished.insert(self.node());
             self.note(task_done{});
-        } else if (may_be_job && is_in_plain_setup()) {
+        } else if (may_be_job && view().is_in_plain_setup()) {
             self.note(undeclared_task{host().address.name});
         } else if (pause && (end.status == 0 || grant(excuse::policy_exit))) {
-            if (end.status != 0 && !resources_.late_exit && has_ended_start(self))
+            if (end.status != 0 && !resources_.late_exit && view().has_ended_start(self))
                 resources_.late_exit.emplace(self.node(), self.now());
-            self.note(policy_exit{end.status != 0, end.description});
-            if (end.status != 0) {
-                auto failure = std::make_shared<program_failure>(end.failure);
-                failure->program = host().address.name;
-                attach_failure(self, std::move(failure));
-            }
+            note_policy_exit(self, host(), end);
             self.send_after(*pause, policy_timeout{});
         } else if (may_be_job) {
             program_end hinted = end;
@@ -542,20 +512,6 @@ class cluster_actor final : public operated_actor {
     }
 
     void on_child_killed(context&) override { has_lost_child_ = true; }
-
-    /// Faults and an ageing belong to the trial, so what happens there is no mistake in the file.
-    [[nodiscard]] bool is_in_plain_setup() const {
-        return options_.waits_for_setup && !resources_.has_ended_setup &&
-               !options_.has_start_sites && parameters().is(aged_updates_parameter, "0") &&
-               parameters().is(aged_minutes_parameter, "0");
-    }
-
-    /// Until then, a server may fail because those that it needs are not up yet.
-    [[nodiscard]] bool has_ended_start(const context& self) const {
-        if (options_.waits_for_setup) return resources_.has_ended_setup;
-        return resources_.last_data.contains(self.node()) ||
-               self.now().time_since_epoch() >= steady_run_time;
-    }
 
     /// Returns whether this end is deliberate, and follows a disk error.
     bool end_run(const context& self, const program_end& end) {
@@ -597,11 +553,7 @@ class cluster_actor final : public operated_actor {
     }
 
     void on_port(context& self, std::uint16_t port, bool is_open) override {
-        const std::optional<container>& settings = host().program.container;
-        if (host().role != host_role::server || !settings || !declares_port(*settings, port))
-            return;
-        std::map<std::uint16_t, bool>& ports = resources_.ports[self.node()];
-        if (is_open || ports.contains(port)) ports[port] = is_open;
+        view().record_port(self.node(), port, is_open);
     }
 
     cluster_actor_options options_;

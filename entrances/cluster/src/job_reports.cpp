@@ -114,6 +114,14 @@ void note_program_exit(context& self, const cluster_host& host, supervised_resou
         shared.has_failed_before_acknowledging = true;
 }
 
+void note_policy_exit(context& self, const cluster_host& host, const program_end& end) {
+    self.note(policy_exit{end.status != 0, end.description});
+    if (end.status == 0) return;
+    auto failure = std::make_shared<program_failure>(end.failure);
+    failure->program = host.address.name;
+    attach_failure(self, std::move(failure));
+}
+
 void add_to_description(program_end& end, const std::string& text) {
     end.description += text;
     end.failure.description += text;

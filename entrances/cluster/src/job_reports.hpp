@@ -35,6 +35,9 @@ struct routine_output {
 void note_program_exit(context&, const cluster_host&, supervised_resources&, const program_end&,
                        bool is_failure);
 
+/// The same for an exit after which a restart policy starts the program again.
+void note_policy_exit(context&, const cluster_host&, const program_end&);
+
 void add_to_description(program_end&, const std::string& text);
 
 struct failed_job {

@@ -31,12 +31,16 @@ void request_watch::on_message(node_id receiver, const envelope& message, time_p
     if (is_server(sender) == is_server(receiver)) return;
     if (is_server(sender)) return close(sender, {receiver, part->to_port}, part->has_data);
     if (part->has_data) open(part->from_port);
-    if (part->is_reset) close(receiver, {sender, part->from_port}, false);
+    const request_key key{sender, part->from_port};
+    if (part->is_reset) return close(receiver, key, false);
+    server_requests& requests = servers_[receiver];
+    if (!part->has_data && requests.open.contains(key)) requests.abandoned.try_emplace(key, now);
 }
 
 void request_watch::close(node_id server, const request_key& key, bool is_answer) {
     server_requests& requests = servers_[server];
     const auto request = requests.open.extract(key);
+    requests.abandoned.erase(key);
     if (!request || !is_answer) return;
     answerers_.erase(key.first);
     if (request.mapped() <= requests.last_error) return;
@@ -57,6 +61,7 @@ void request_watch::on_acknowledgement(node_id client) {
 void request_watch::on_disk_error(node_id server, time_point now,
                                   std::function<void()> on_recovery) {
     server_requests& requests = servers_[server];
+    requests.first_error = std::min(requests.first_error, now);
     requests.last_error = now;
     requests.on_recovery = std::move(on_recovery);
     requests.has_answered = false;
@@ -76,6 +81,14 @@ bool request_watch::is_silent_since(node_id server, time_point time) const {
     const auto entry = servers_.find(server);
     return entry != servers_.end() &&
            std::ranges::any_of(entry->second.open, [&](auto& it) { return it.second <= time; });
+}
+
+bool request_watch::holds_abandoned_request(node_id server) const {
+    const auto entry = servers_.find(server);
+    if (entry == servers_.end() || entry->second.abandoned.empty()) return false;
+    return std::ranges::all_of(entry->second.abandoned, [&](const auto& it) {
+        return it.second > entry->second.first_error;
+    });
 }
 
 request_watch* requests_of(supervised_resources& shared, const cluster_layout& cluster) {

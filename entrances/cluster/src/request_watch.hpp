@@ -38,12 +38,17 @@ class request_watch {
     [[nodiscard]] bool has_answered_all(node_id server) const;
     /// Whether a request has had neither an answer nor the end of its connection since that time.
     [[nodiscard]] bool is_silent_since(node_id server, time_point) const;
+    /// Whether it keeps a connection open without an answer, although the client has closed it.
+    /// False if it already did before its first error: it may just not notice such ends.
+    [[nodiscard]] bool holds_abandoned_request(node_id server) const;
 
    private:
     /// The client, and its port or the serial number of its call.
     using request_key = std::pair<node_id, std::uint64_t>;
     struct server_requests {
         std::map<request_key, time_point> open{};
+        std::map<request_key, time_point> abandoned{};  // those of `open`, with their end
+        time_point first_error = time_point::max();
         time_point last_error = time_point::max();
         std::function<void()> on_recovery{};
         bool has_answered = false;

@@ -22,6 +22,15 @@ while (accept(PEER, SERVER)) {
     syswrite(PEER, $is_stored ? "ok\n" : "error\n");
     close(PEER);
 }"""
+# Keeps the last line that is not `get` in its memory.
+REGISTER = r"""socket(SERVER, 2, 1, 0); setsockopt(SERVER, 1, 2, 1);
+bind(SERVER, pack("Snx12", 2, 7)); listen(SERVER, 9);
+my $value = "null\n";
+while (accept(PEER, SERVER)) {
+    sysread(PEER, my $request, 99);
+    $request eq "get\n" ? syswrite(PEER, $value) : ($value = $request);
+    close(PEER);
+}"""
 ADD = 'add() { exec 3<>/dev/tcp/db/7; echo $1 >&3; read -t 2 reply <&3; test "$reply" = ok; }'
 # A thread adds to the balance after a sleep, and the main thread at once.
 ACCOUNT = """#define _GNU_SOURCE
@@ -78,7 +87,12 @@ class DiskErrors(ExperimentCase):
                 refusal = self.run_store("refuses", client, "final: bash final.sh")
                 self.assertIn("forced-restart", self.excuses(*refusal))
                 hang = self.run_store("hangs", client, "final: bash final.sh")
-                self.assertIn("db is not restarted", self.text(*hang, code=1))
+                self.assertRegex(self.text(*hang, code=1), "db is not restarted|does not answer")
+
+    def test_a_hang_is_a_failure_although_the_clients_time_out_and_end_well(self):
+        client = "add 1; sleep 1; add 2"
+        self.assertIn("server does not answer", self.text(*self.run_store("hangs", client), code=1))
+        self.text(*self.run_store("refuses", client))
 
     def test_an_exit_has_no_excuse_once_the_server_has_acknowledged_an_update(self):
         event = """echo '{"process":'$n',"type":"'%s'","f":"write","value":'$n'}'"""
@@ -131,6 +145,20 @@ class Workloads(ExperimentCase):
                                 "op acquire: sh -c 'mkdir lock && sync .'",
                                 f"op release: sh -c '{release}'")
             self.text("run", file, *lines, code=code)
+
+    def test_a_loss_is_blamed_on_written_clients_only_if_it_needs_them(self):
+        write("db.pl", REGISTER)
+        write("ask.sh", "exec 3<>/dev/tcp/db/7; echo $1 >&3; cat <&3")
+        for client, faults in ("null", []), ("get", ["fault kill db"]):
+            file = self.cluster("node db: perl db.pl", "ready db: true",
+                                "workload: register sequential functions=write,read",
+                                "op write: bash ask.sh ${value}", "op read: bash ask.sh get",
+                                f"client: sh -c 'sleep 3; bash ask.sh {client} > answer'")
+            lines = steps("op write 1 client=2", "operations all", *faults)
+            if faults:
+                self.assertIn("lost write", self.text("run", file, *lines, code=1))
+            else:
+                self.assertIn("own-clients", self.excuses("run", file, *lines))
 
 
 class FirstStart(ExperimentCase):

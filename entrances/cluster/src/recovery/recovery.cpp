@@ -20,6 +20,7 @@
 #include "noted_failures.hpp"
 #include "operations/operation_steps.hpp"
 #include "program_assertions.hpp"
+#include "ready_servers.hpp"
 #include "request_watch.hpp"
 #include "runaway_watch.hpp"
 #include "services.hpp"
@@ -160,6 +161,7 @@ class recovery {
             request<finish_commands>(trial_, {*stepped});
         }
         if (!wait_for_clients(cluster_.nodes_with(host_role::client), 0)) return;
+        if (!passes(await_abandoned_requests(trial_, cluster_, bound_))) return;
         if (shared_.requests && omits_restarts(shared_)) shared_.requests->forget_open_requests();
         const std::vector<node_id> finals = cluster_.final_nodes();
         const cluster_workload* const workload = cluster_.workload.get();
@@ -264,10 +266,7 @@ class recovery {
 
     [[nodiscard]] const std::string& name_of(node_id id) const { return cluster_.name_of(id); }
 
-    [[nodiscard]] std::string bound_text() const {
-        return "within " + time_in_words(bound_) +
-               (trial_.is_disturbed() ? " after the faults had ended" : "");
-    }
+    [[nodiscard]] std::string bound_text() const { return within_bound(trial_, bound_); }
 
     /// Notes the failure on a node, which must be up. Returns false.
     bool give_up(node_id id, const recovery_failure& failure) {
@@ -392,10 +391,14 @@ class recovery {
 
     // ---- servers ----
 
+    bool passes(const std::optional<server_failure>& failure) {
+        return !failure || give_up(failure->first, failure->second);
+    }
+
     bool wait_for_steady_servers() {
         const auto failure = await_steady_servers(trial_, cluster_, bound_);
         watched_exits_ = trial_.trace().notes<policy_exit>().size();
-        return !failure || give_up(failure->first, failure->second);
+        return passes(failure);
     }
 
     bool wait_for_operations() {
@@ -414,111 +417,10 @@ class recovery {
         const bool restarts = supervisor_.has_impaired();
         supervisor_.restart_impaired();
         if (needs_steady_servers(trial_, cluster_) && !wait_for_steady_servers()) return false;
-        if (!wait_for_servers()) return false;
+        if (!passes(await_ready_servers(trial_, cluster_, bound_))) return false;
         // Without a probe, nothing shows whether the server has opened its data.
         if (restarts) wait(std::chrono::seconds(1));
         return true;
-    }
-
-    /// A declared port on which a server has listened, and does not now.
-    [[nodiscard]] std::optional<std::pair<node_id, std::uint16_t>> closed_port() {
-        const supervised_resources& shared = resources_of(trial_, cluster_);
-        for (const auto& [server, ports] : shared.ports) {
-            for (const auto& [port, is_open] : ports) {
-                if (!is_open && !shared.stays_down(server)) return std::pair(server, port);
-            }
-        }
-        return std::nullopt;
-    }
-
-    /// In the side trial without restarts, the clients must still find out whether it answers.
-    [[nodiscard]] bool may_refuse_probes(node_id server) const {
-        return omits_restarts(shared_) && shared_.impaired.contains(server) &&
-               !shared_.requests->is_silent_since(server, control_.now() - answer_time_max);
-    }
-
-    /// Waits until all servers run again and are ready. A server that has exited may keep the
-    /// others from becoming ready, so then it does not wait: the properties judge the exit.
-    bool wait_for_servers() {
-        const supervised_resources& shared = resources_of(trial_, cluster_);
-        const std::vector<node_id> servers = nodes_where(cluster_, [&](const cluster_host& it) {
-            return it.role == host_role::server && !shared.stays_down(it.address.node);
-        });
-        std::vector<node_id> probing;
-        std::optional<std::pair<node_id, std::string>> failure;
-        std::map<node_id, bool> is_listening;  // of those that have listened at some time
-        note_cursor notes(trial_);
-        const auto read = [&](const trace& log, const traced_event& event) {
-            if (shared.absent.contains(event.node)) return;
-            if (note_in<server_listens>(log, event)) is_listening[event.node] = true;
-            if (note_in<program_start>(log, event) && is_listening.contains(event.node))
-                is_listening[event.node] = false;
-            if (note_in<program_start>(log, event)) std::erase(exited_, event.node);
-            if (note_in<program_exit>(log, event) && std::ranges::count(servers, event.node) != 0)
-                exited_.push_back(event.node);
-            if (note_in<server_ready>(log, event)) std::erase(probing, event.node);
-            const auto job = note_in<job_failure>(log, event);
-            if (job && may_refuse_probes(event.node)) {
-                std::erase(probing, event.node);
-            } else if (job && cluster_.host_of(event.node).role != host_role::setup) {
-                // A failed `setup:` command says nothing about the servers.
-                failure.emplace(event.node, job->description);
-            }
-        };
-        // After the fault `stop`, a program may still be shutting down.
-        const auto is_running = [&](node_id id) {
-            const node* const host = control_.find(id);
-            return host != nullptr && host->machine() != nullptr && host->machine()->is_running();
-        };
-        // A final client may run on the machine of a faulty client.
-        const auto is_up = [&](node_id id) { return control_.find(id) != nullptr; };
-        const std::vector<node_id> finals = cluster_.final_nodes();
-        const auto all_run = [&] {
-            notes.advance(read);
-            return !exited_.empty() ||
-                   (std::ranges::all_of(servers, is_running) && std::ranges::all_of(finals, is_up));
-        };
-        if (!control_.run_until(all_run, time_for_jobs(cluster_)))
-            throw bound_reached{"a server did not start again"};
-        const auto deaf_server = [&] {
-            return std::ranges::find_if(is_listening, [](const auto& it) { return !it.second; });
-        };
-        const auto all_listen = [&] {
-            notes.advance(read);
-            return !exited_.empty() || deaf_server() == is_listening.end();
-        };
-        if (!control_.run_until(all_listen, bound_)) {
-            const node_id server = deaf_server()->first;
-            return give_up(server,
-                           {"server is not ready",
-                            name_of(server) + " did not accept connections " + bound_text()});
-        }
-        const auto has_all_ports = [&] {
-            notes.advance(read);
-            return !exited_.empty() || !closed_port();
-        };
-        if (!control_.run_until(has_all_ports, bound_)) {
-            const auto [server, port] = *closed_port();
-            return give_up(server, {"server is not ready",
-                                    name_of(server) + " did not listen on port " +
-                                        std::to_string(port) + " again " + bound_text()});
-        }
-        if (!exited_.empty()) return true;
-        probing = nodes_where(cluster_, [&](const cluster_host& it) {
-            return has_probes(it) && !shared.absent.contains(it.address.node);
-        });
-        request(trial_, probing, start_probes{bound_});
-        const auto all_ready = [&] {
-            notes.advance(read);
-            return probing.empty() || !exited_.empty() || failure.has_value();
-        };
-        if (!control_.run_until(all_ready, bound_ + time_for_jobs(cluster_)))
-            throw bound_reached{"a server did not become ready again"};
-        if (!failure) return true;
-        return give_up(failure->first,
-                       {"server is not ready",
-                        name_of(failure->first) +
-                            " was not ready after the faults had ended: " + failure->second});
     }
 
     // ---- final clients ----
@@ -604,7 +506,6 @@ class recovery {
     bool is_decided_ = false;
     bool has_given_up_ = false;
     std::size_t watched_exits_ = 0;  // under a restart policy, up to the end of the last watch
-    std::vector<node_id> exited_;    // servers
 };
 
 }  // namespace
