@@ -106,8 +106,8 @@ struct traced_steps {
 };
 
 /// The returns from calls of the stalled thread before its stall, the nearest first. From each of
-/// them until the stalls have ended, no thread reads a clock or sets a timer. So every deadline that
-/// the stall has missed is already running there.
+/// them until the stalls have ended, no thread reads a clock or sets a timer. So every deadline
+/// that the stall has missed is already running there.
 std::vector<std::string> earlier_places(const traced_steps& trial, std::size_t stall) {
     constexpr std::size_t places_max = 8;
     const auto keeps_time = [](const traced_step& it) {
@@ -154,7 +154,20 @@ bool is_race_with_sleeper(const application& app, const schedule& failing,
                 return true;
         }
     }
-    return false;
+    // The stalls of one thread add up, so they move together too.
+    const auto first = std::ranges::find_if(trial.steps, &traced_step::is_stall);
+    const auto stalls_another = [&](const traced_step& it) {
+        return it.is_stall() && it.thread != first->thread;
+    };
+    if (stalls.size() < 2 || first == trial.steps.end() ||
+        std::ranges::any_of(trial.steps, stalls_another))
+        return false;
+    schedule calm = failing;
+    std::erase_if(calm.deviations, is_stall_line);
+    const auto places =
+        earlier_places(trial, static_cast<std::size_t>(first - trial.steps.begin()));
+    return ask_variants(variant::stall_elsewhere, {app, calm, places, delay_of(failing)}, holds) ==
+           yes;
 }
 
 /// Whether another thread syncs during a stall, and the program holds with a much longer stall at

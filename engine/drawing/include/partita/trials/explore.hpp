@@ -144,7 +144,7 @@ struct explore_outcome {
     /// Whether all fault points have been tried, and the later trials have shown nothing new.
     bool is_saturated = false;
     /// The failures that may need a first start, one for each symptom. They would hide all others,
-    /// so the search goes on. Without explore_options::keeps_going, the first is `found` at the end.
+    /// so the search goes on. Without explore_options::keeps_going, the first becomes `found`.
     std::vector<std::pair<schedule, trial_report>> first_start_failures{};
     std::string unshared{};  ///< the first trial_tally::unshared that is not empty
     /// Those of `left_out` that make a search without a failure less than the user expects.

@@ -40,7 +40,7 @@ struct experiment_subject {
 
 enum class experiment_answer : std::uint8_t { no, undecided, yes };
 
-/// Returns `yes` as soon as `ask` does for one schedule of the variant, and `no` if it does for all.
+/// Returns `yes` as soon as `ask` does for a schedule of the variant, and `no` if it does for all.
 [[nodiscard]] experiment_answer ask_variants(
     variant, const experiment_subject&,
     const std::function<experiment_answer(const schedule&)>& ask);
