@@ -82,7 +82,7 @@ partita_add_short_form(engine/drawing inventory Bugs a_second_fault_interrupts_t
 partita_add_short_form(engine/drawing inventory Denominators
                        a_short_search_names_what_it_has_not_reached)
 partita_add_short_form(engine/drawing inventory FirstStart
-                       a_failure_is_listed_with_its_replay_and_counts_only_on_request)
+                       a_failure_is_listed_with_its_replay)
 partita_add_short_form(entrances entrances Clusters cluster_file)
 partita_add_short_form(entrances entrances Services compose)
 partita_add_short_form(entrances/cluster end_to_end LongSuites

@@ -229,7 +229,13 @@ undisturbed_run test_search::run(std::vector<std::string> defaults) const {
     defaults.emplace_back("real-directory=on");
     try {
         undisturbed_run third = run_with(isolation_);
-        if (third.result.verdict == verdict::holds) return third;
+        // A runner that selects tests by their paths may skip them all there.
+        const std::set<std::string> passed =
+            report_of_trial(test_.read_report, third.result).passed;
+        if (third.result.verdict == verdict::holds &&
+            (test_.read_report == nullptr || !passed.empty()) &&
+            std::ranges::includes(passed, report_of_trial(test_.read_report, first.result).failed))
+            return third;
     } catch (const interrupted&) {
         if (interruptions::came() != 0) throw;
     }

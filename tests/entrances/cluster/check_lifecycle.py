@@ -40,9 +40,10 @@ class Order(ImageCase):
                 (["node a: sleep 1000", "post-start a: false"], "`false` on a exited with code 1")]:
             self.assertIn(reason, self.text("run", self.machines(*lines), code=4))
 
-    def test_a_server_that_has_done_its_work_in_the_set_up_stays_down(self):
-        cluster = self.machines("node a: echo once", "restart a: no", "node b: sleep 1000")
-        self.assertEqual(self.lines(cluster, *KILL, *POWER_LOSS), ["a once"])
+    def test_a_task_that_has_done_its_work_in_the_set_up_stays_down(self):
+        cluster = self.machines("task a: echo once", "node b: sleep 1000")
+        self.assertEqual(self.lines(cluster, "--with=fault kill b"), ["a once"])
+        self.assertIn("expected b", self.refusal("run", cluster, "--with=fault kill a"))
 
     def test_a_spared_server_has_no_faults(self):
         cluster = self.machines("node a: sleep 1000", "node b: sleep 1000", "spare: a")
@@ -110,9 +111,10 @@ class Restarts(ImageCase):
                       self.text("explore", server("test -e /old"), code=1))
         self.partita("explore", server("false"), "--trials=30", "--corpus=other.db")
 
-    def test_an_exit_with_0_is_finished_work_only_for_an_early_job_next_to_a_server(self):
+    def test_an_exit_with_0_is_finished_work_only_for_a_task(self):
         job = ["node a: true", "restart a: no"]
-        self.assertIn("nothing to test", self.text("run", self.machines(*job), code=4))
+        self.assertIn("nothing to test", self.text("run", self.machines("task a: true"), code=4))
+        self.assertIn("task a:", self.refusal("run", self.machines(*job, "node b: sleep 1000")))
         self.assertIn("a exited with code 0", self.text(
             "run", self.machines(*job, "container a: --expose=80", "node b: sleep 1000"), code=4))
         late = self.machines("node a: sleep 35", "restart a: no")

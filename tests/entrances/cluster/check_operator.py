@@ -377,8 +377,11 @@ class ReplicatedSearch(OperatorCase):
     def test_under_at_most_a_node_is_ready_before_the_next_one_has_a_fault(self):
         for line, waits in [("faults: kill, at most 1", True), ("faults: kill", False)]:
             with self.subTest(line):
-                trials = self.drawn(self.slow_replicas(line), trials=5)
-                self.assertEqual(any("ready" in names for _, names in trials), waits)
+                trials = self.drawn(self.slow_replicas(line), trials=15)
+                # Other parts of the search wait in any case.
+                dense = [names for shape, names in trials if shape == "dense"]
+                self.assertTrue(dense)
+                self.assertEqual(any("ready" in names for names in dense), waits)
 
     def test_the_commands_of_a_cold_start_follow_only_a_full_stop(self):
         file = self.replicas(f"cold-start b: {REPLICA_COMMAND} cold",

@@ -51,7 +51,8 @@ class Mapping(ComposeCase):
                     "proxy": {"image": "proxy", "volumes": [socket]}}
         self.assertIn("is a socket of this computer", self.refusal("run", self.project(services)))
         self.assertEqual(self.mapped(services, **{"x-partita": {"skip": "proxy"}}),
-                         ["app processes", "", "image a: a", "node a:", "restart a: no", "",
+                         ["app processes", "", "image a: a", "first-start a: off", "node a:",
+                          "restart a: no", "",
                           "note: 'left out, because of profiles or `skip`: proxy'"])
 
     def test_the_variable_activates_profiles_in_json_too(self):

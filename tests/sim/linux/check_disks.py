@@ -163,7 +163,7 @@ else:
                   "echo value > b; sync b; mv b a; sync .")
         self.explore(server, "--kinds=crash,writeback", code=0)
         self.assertRegex(self.explore(server, "--kinds=crash,disk_corruption", code=1),
-                         r"\n    (\w+ db at rest |(lose|misdirect) db at write )")
+                         r"\n    (\w+ db at rest |(lose|misdirect|rot) db at write )")
 
     def test_a_search_finds_zeros_in_a_replaced_file(self):
         server = ("test ! -e a || grep -qx value a || exit 1\nsleep 1\n"

@@ -1,5 +1,6 @@
 #include <spawn.h>
 #include <sys/auxv.h>
+#include <sys/ptrace.h>
 
 #include "support.hpp"
 
@@ -319,6 +320,12 @@ TEST(processes, a_fatal_signal_ends_a_parent_that_waits_for_vfork) {
     take(ends.reader);
     OK(kill(parent, SIGTERM));
     EQ(finish(parent), -SIGTERM);
+}
+
+TEST(processes, no_debugger_attaches_to_a_process_that_has_ended) {
+    const pid_t child = spawn([] {});
+    EQ(finish(child), 0);
+    FAILS(SYS(ptrace, PTRACE_ATTACH, child, 0, 0), ESRCH);
 }
 
 TEST(processes, an_invalid_exit_signal_is_not_sent) {
