@@ -157,7 +157,7 @@ class cluster_actor final : public operated_actor {
 
     [[nodiscard]] request_watch* requests() { return requests_of(resources_, *options_.cluster); }
 
-    void on_disk_error(context& self) {
+    void on_disk_error(context& self) override {
         if (requests() == nullptr || !state().has_processes) return;
         resources_.impaired.insert(self.node());
         if (impairment_.on_error(self.now())) self.note(disk_error_met{});

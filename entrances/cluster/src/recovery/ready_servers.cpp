@@ -11,6 +11,7 @@
 #include "disk_errors.hpp"
 #include "request_watch.hpp"
 #include "side_modes.hpp"
+#include "workload/cluster_workload.hpp"
 
 namespace partita::detail {
 namespace {

@@ -6,6 +6,7 @@
 #include <span>
 #include <utility>
 
+#include <partita/checkers/operation_counts.hpp>
 #include <partita/schedules/excuses.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/progress.hpp>

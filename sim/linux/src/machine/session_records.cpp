@@ -2,6 +2,8 @@
 
 #include "machine_session.hpp"
 
+#include <partita/runtime/inputs.hpp>
+
 namespace partita {
 
 void process_actor::session::apply(context& self, const protocol::record& next) {
