@@ -2,7 +2,7 @@
 import unittest
 
 from cluster_case import write
-from image_case import IDLE, KILL, POWER_LOSS, ImageCase, script
+from image_case import IDLE, ImageCase, script
 
 LISTEN = "nc -ll -p 7 -e echo hello"
 # Exits when it loses the server a.
