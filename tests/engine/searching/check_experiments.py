@@ -82,12 +82,13 @@ class DiskErrors(ExperimentCase):
         return "run", file, "--set=disk-exits=restart", *self.FAULT
 
     def test_a_server_that_refuses_is_restarted_and_one_that_hangs_is_not(self):
-        for client in "add 1", "add 1; sleep 1; add 2":
+        for client, reason in (("add 1", "db is not restarted"),
+                               ("add 1; sleep 1; add 2", "server does not answer")):
             with self.subTest(client):
                 refusal = self.run_store("refuses", client, "final: bash final.sh")
                 self.assertIn("forced-restart", self.excuses(*refusal))
                 hang = self.run_store("hangs", client, "final: bash final.sh")
-                self.assertRegex(self.text(*hang, code=1), "db is not restarted|does not answer")
+                self.assertIn(reason, self.text(*hang, code=1))
 
     def test_a_hang_is_a_failure_although_the_clients_time_out_and_end_well(self):
         client = "add 1; sleep 1; add 2"
