@@ -27,6 +27,10 @@ test_suite list_rspec(const word_list& command) {
         return with_rspec_order(
             with_options(command, {"--example-matches", regex_for_any(titles_of(tests))}), order);
     };
+    const auto read_list = [&] { return lists_of(with_rspec_plugin(command), variables).front(); };
+    plugin_list list = read_list();
+    // RSpec does not say whether it has drawn its seed, or a helper of the tests has set it.
+    list.shuffles = list.order != 0 && read_list().order != list.order;
     test_suite suite;
     add_plugin_group(suite,
                      {.name = "rspec",
@@ -34,7 +38,7 @@ test_suite list_rspec(const word_list& command) {
                       .can_retry = true,
                       .with_order = with_rspec_order,
                       .own_command_of = own_command_of},
-                     lists_of(with_rspec_plugin(command), variables).front());
+                     list);
     return suite;
 }
 

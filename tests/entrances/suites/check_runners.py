@@ -358,7 +358,7 @@ set_tests_properties(unit PROPERTIES DEPENDS broken)""")
 
 
 class RSpec(RunnerCase):
-    def test_a_seed_in_the_file_of_options_fixes_the_order(self):
+    def test_a_seed_in_the_options_or_in_a_helper_fixes_the_order(self):
         write("shop_spec.rb", 'RSpec.describe "shop" do', '  it("dollar") { $currency = "USD" }',
               '  it("euro") { expect($currency).to be_nil }', "end")
         for seed in range(1, 20):
@@ -366,6 +366,10 @@ class RSpec(RunnerCase):
             if subprocess.run(["rspec", "shop_spec.rb"], capture_output=True).returncode == 0:
                 break
         self.search("--", "rspec", "--", "shop_spec.rb", code=0, trials=10)
+        write(".rspec", "--require ./helper")
+        for setting, code in (f"seed = {seed}", 0), ("order = :random", 1):
+            write("helper.rb", f"RSpec.configuration.{setting}")
+            self.search("--", "rspec", "shop_spec.rb", code=code, trials=50)
 
     def test_the_contract(self):
         write("spec/shop_spec.rb", f"""$currency = "EUR"

@@ -44,19 +44,11 @@ module Partita
       end
     end
 
-    # In the command, a file of options or SPEC_OPTS.
-    def seed_option?
-      RSpec::Core::ConfigurationOptions.new(ARGUMENTS.dup).options[:order].to_s.include?(":")
-    end
-
     def write_list
       tests = examples.map { |it| { name: name_of(it), title: it.full_description.strip } }
       config = RSpec.configuration
       is_random = config.ordering_registry.fetch(:global).is_a?(RSpec::Core::Ordering::Random)
-      is_fixed = seed_option?
-      entry = { command: COMMAND, tests: tests, can_shuffle: 1,
-                shuffles: is_random && !is_fixed ? 1 : 0,
-                order: is_random && is_fixed ? config.seed : 0 }
+      entry = { command: COMMAND, tests: tests, can_shuffle: 1, order: is_random ? config.seed : 0 }
       File.write(LIST_FILE, "#{JSON.generate(entry)}\n", mode: "a")
       File.binwrite("#{LIST_FILE}.variables", File.binread("/proc/self/environ"))
       skip_exit_hooks
