@@ -16,7 +16,8 @@ REQUIRED_CATEGORIES = ("error path", "first start", "recovery")
 CATEGORIES = (*REQUIRED_CATEGORIES, "two things meet", "loses data", "never works again", "chance")
 NO_BUG = "none"
 # A search ends at its first failure, so a bug that must be found can get this many times the trials
-# of its system at little cost. Its result then depends less on the draws of one seed.
+# of its system at little cost. Its result then depends less on the draws of one seed. A failure in
+# the first start of a server does not end a search.
 TRIALS_FACTOR = 10
 
 
@@ -51,8 +52,8 @@ class Variant:
 
     @property
     def arguments(self) -> list[str]:
-        must_be_found = not (self.is_correct or self.excuses)
-        trials = self.trials * (TRIALS_FACTOR if must_be_found else 1)
+        goes_on = self.category == "first start" and self.entrance not in ("command", "suite")
+        trials = self.trials * (1 if self.is_correct or self.excuses or goes_on else TRIALS_FACTOR)
         return shlex.split(self.command.format(bug=self.name, trials=trials))
 
 

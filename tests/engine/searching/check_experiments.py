@@ -131,6 +131,11 @@ class Delays(ExperimentCase):
         self.compile(ACCOUNT % "balance = balance + 2; pthread_join(job, 0); return balance != 3;")
         self.text("explore", "--trials=5000", "--", "./a", code=1)
 
+    def test_so_is_one_that_needs_several_stalls_to_outlast_the_sleep(self):
+        self.compile(ACCOUNT.replace("50000", "200000") % """int seen = balance; getppid();
+            getuid(); balance = seen + 2; pthread_join(job, 0); return balance != 3;""")
+        self.text("explore", "--", "./a", code=1)
+
     def test_a_deadline_that_only_a_clock_shows_is_a_missed_timeout(self):
         self.compile(ACCOUNT % """clock_gettime(CLOCK_MONOTONIC, &start); getppid();
             clock_gettime(CLOCK_MONOTONIC, &end); pthread_join(job, 0);
