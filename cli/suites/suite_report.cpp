@@ -20,6 +20,7 @@
 #include <partita/schedules/excuses.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/legible.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/trials/host_names.hpp>
 
 namespace partita::cli {
@@ -78,8 +79,8 @@ failure_row row_of_failure(const suite_report& report, const listed_test& test,
                            const kept_failure& entry) {
     const test_failure& found = entry.found;
     const std::string condition = condition_of(found);
-    const std::vector<std::string> others =
-        company_in(found.schedule).value_or(test_company{}).others;
+    std::vector<std::string> others = company_in(found.schedule).value_or(test_company{}).others;
+    for (std::string& each : others) each = masked_argument(each);
     return {
         .status = found.status,
         .because = reason_of(found),
@@ -104,8 +105,8 @@ std::vector<std::string> failed_names(const listed_test& test, const violation& 
     std::vector<std::string> names;
     if (test.is_whole_program && problem.failure) {
         for (const reported_error& each : problem.failure->errors) {
-            if (!each.test.empty() && std::ranges::count(names, each.test) == 0)
-                names.push_back(each.test);
+            const std::string name = masked_argument(each.test);
+            if (!name.empty() && std::ranges::count(names, name) == 0) names.push_back(name);
         }
     }
     return names.empty() ? std::vector{test.name} : names;

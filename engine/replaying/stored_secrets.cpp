@@ -9,7 +9,6 @@
 #include <partita/text/list.hpp>
 #include <partita/text/masks.hpp>
 #include <partita/text/shell_words.hpp>
-#include <partita/trials/test_parameters.hpp>
 
 namespace partita::engine {
 namespace {
@@ -113,13 +112,7 @@ void restore_secrets(const application& app, stored_schedule& read) {
     if (values.empty()) return;
     const auto unmask = [&](const std::string& it) { return unmasked(it, values); };
     // These keep their marks until a program starts.
-    std::vector<std::string> marked{"command", "env"};
-    // The name of a test that is a whole program is its command.
-    const auto& parameters = read.schedule.application.parameters;
-    if (const auto runner = parameters.find(std::string(runner_parameter));
-        runner != parameters.end() && runner->second == "program")
-        marked.emplace_back(test_parameter);
-    read.schedule = with_changed_texts(read.schedule, unmask, marked);
+    read.schedule = with_changed_texts(read.schedule, unmask, {"command", "env"});
     if (!read.finding) return;
     violation& problem = read.finding->violation;
     problem.explanation = masked_prose(unmask(problem.explanation));

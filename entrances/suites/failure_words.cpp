@@ -69,7 +69,7 @@ std::string company_text(const schedule& input, test_status status) {
     const std::optional<test_company> company = company_in(input);
     if (!company) return "";
     const std::string name = test_of(input).value().second;
-    const std::string others = others_text(company->others);
+    const std::string others = masked_argument(others_text(company->others));
     switch (company->relation) {
         case test_relation::after:
             return name + " fails after " + others;
@@ -142,7 +142,7 @@ std::string reason_of(const test_failure& found) {
     const auto test = test_of(found.schedule);
     // Only the first few are printed.
     const auto is_own = [&](const reported_error& it) {
-        return test && !it.test.empty() && test->second.ends_with(it.test);
+        return test && !it.test.empty() && test->second.ends_with(masked_argument(it.test));
     };
     std::stable_partition(errors.begin(), errors.end(), is_own);
     for (reported_error& each : errors) {
@@ -173,8 +173,9 @@ std::optional<std::string> own_command_of(const listed_test& test, const test_fa
         company->relation == test_relation::programs)
         return std::nullopt;
     if (company->relation == test_relation::needs) company = test_company{};
-    return one_line_of(test.group->own_command_of(selection_of(test, *company),
-                                                  company->relation == test_relation::overlaps));
+    const std::vector<std::string> command = test.group->own_command_of(
+        selection_of(test, *company), company->relation == test_relation::overlaps);
+    return masked_parameter("command", one_line_of(command));
 }
 
 }  // namespace partita::engine

@@ -4,6 +4,7 @@
 #include <array>
 #include <string_view>
 
+#include <partita/text/masks.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/shell_words.hpp>
 #include <partita/trials/test_parameters.hpp>
@@ -28,7 +29,7 @@ std::string label_of(const test_company& company) {
 std::optional<test_company> company_in(const schedule& input) {
     const auto label = input.application.parameters.find(std::string(together_parameter));
     if (label == input.application.parameters.end()) return std::nullopt;
-    const auto lines = shell_words(label->second, together_parameter);
+    const auto lines = shell_words(unmasked(label->second, known_secrets()), together_parameter);
     if (!lines || lines->size() != 1 || lines->front().words.size() < 2) return std::nullopt;
     const std::vector<std::string>& words = lines->front().words;
     const auto* const relation = std::ranges::find(relation_names, words[0]);

@@ -6,7 +6,7 @@
 #include <partita/runtime/context.hpp>
 #include <partita/runtime/disk_operation.hpp>
 #include <partita/runtime/ports.hpp>
-#include <partita/text/quote.hpp>
+#include <partita/text/label_word.hpp>
 
 namespace partita {
 
@@ -14,11 +14,7 @@ std::string label_of(const disk_operation& operation) {
     std::string text(to_text(operation.verb));
     if (operation.file.empty() && !operation.of_storage) text += " batch";
     if (!operation.file.empty()) text += operation.file == "batch" ? " ./" : " ";
-    for (const char each : operation.file) {
-        const bool needs_escape = each == ' ' || each == '\t' || each == '\\';
-        text += needs_escape ? hex_escape(each) : std::string(1, each);
-    }
-    return text + " #" + std::to_string(operation.ordinal);
+    return text + label_word(operation.file) + " #" + std::to_string(operation.ordinal);
 }
 
 void conclude(envelope& receipt, std::optional<disk_error> error) {

@@ -118,9 +118,9 @@ bool is_whole_word(std::string_view before, std::string_view after) {
 bool is_whole_argument(std::string_view before, std::size_t size, std::string_view after) {
     constexpr std::size_t chance_bytes_max = 2;
     if (size <= chance_bytes_max) return after.empty() && (before.empty() || before.back() == '=');
-    return (before.empty() || is_one_of_signs(before.back(), " \"'=:,") ||
+    return (before.empty() || is_one_of_signs(before.back(), " \t\"'=:,[") ||
             follows_option(before)) &&
-           (after.empty() || is_one_of_signs(after.front(), " \"'@:,;&)"));
+           (after.empty() || is_one_of_signs(after.front(), " \t\"'@:,;&)]\\"));
 }
 
 }  // namespace

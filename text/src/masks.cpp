@@ -177,7 +177,7 @@ std::string masked_identity(std::string_view text) {
 std::string masked_label(std::string_view label) {
     constexpr std::array disk_verbs{"create ", "write ", "resize ",     "rename ", "remove ",
                                     "sync ",   "clear ", "attributes ", "rest "};
-    if (known_secrets().empty() || label.find('"') != label.npos) return masked_quotes(label);
+    if (known_secrets().empty()) return std::string(label);
     // The event of a site follows `NODE at` or `NODE after`.
     std::string_view event = label;
     const std::string_view after_node = label.substr(std::min(label.find(' '), label.size()));
@@ -186,7 +186,7 @@ std::string masked_label(std::string_view label) {
     }
     const auto is_verb = [&](const char* it) { return event.starts_with(it); };
     if (std::ranges::none_of(disk_verbs, is_verb) || event.find(" -> ") != event.npos)
-        return std::string(label);
+        return masked_quotes(label);
     const std::size_t begin = label.size() - event.size() + event.find(' ') + 1;
     const std::size_t end = std::max(std::min(label.rfind(" #"), label.size()), begin);
     const std::string_view file = label.substr(begin, end - begin);
@@ -198,7 +198,8 @@ std::string masked_argument(std::string_view word) {
 }
 
 std::string masked_parameter(std::string_view name, const std::string& value) {
-    if (name == "check" || name == "setup") return masked_argument(value);
+    constexpr std::array texts{"check", "setup", "test", "selection", "together", "body"};
+    if (std::ranges::count(texts, name) != 0) return masked_argument(value);
     if (known_secrets().empty() || (name != "command" && name != "env")) return value;
     const auto lines = shell_words(value, "");
     if (!lines || lines->size() != 1) return masked_argument(value);

@@ -6,9 +6,9 @@
 
 #include <partita/text/hash.hpp>
 #include <partita/text/json.hpp>
+#include <partita/text/label_word.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/program_failure.hpp>
-#include <partita/text/quote.hpp>
 
 #include "secret_forms.hpp"
 
@@ -80,15 +80,6 @@ std::string xml_escaped(std::string_view value) {
     return text;
 }
 
-/// As the label of a site has the name of a file.
-std::string label_escaped(std::string_view value) {
-    std::string text;
-    for (const char each : value)
-        text +=
-            each == ' ' || each == '\t' || each == '\\' ? hex_escape(each) : std::string(1, each);
-    return text;
-}
-
 std::string in_capitals(std::string_view value) {
     std::string text(value);
     for (char& each : text) {
@@ -104,7 +95,7 @@ constexpr std::array all_forms{
     secret_form{"", [](std::string_view it) { return std::string(it); }},
     secret_form{"~password", password_in}, secret_form{"~url", url_encoded},
     secret_form{"~json", json_escaped}, secret_form{"~xml", xml_escaped},
-    secret_form{"~label", label_escaped},
+    secret_form{"~label", label_word},
     // As in the identity of a failure.
     secret_form{"~words", stable_words, variant_bytes_min},
     secret_form{"~capitals", in_capitals, variant_bytes_min},

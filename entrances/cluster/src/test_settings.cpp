@@ -1,6 +1,7 @@
 #include "test_settings.hpp"
 
 #include <partita/processes/dates.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/trials/test_parameters.hpp>
 
 #include <partita/trials/supervision.hpp>
@@ -30,12 +31,15 @@ std::vector<parameter> test_parameters() {
 }
 
 void apply_test_settings(const settings& parameters, program& target) {
+    const auto text_of = [&](std::string_view name) {
+        return unmasked(parameters.value(name), known_secrets());
+    };
     if (!parameters.is(directory_parameter, "none"))
         target.start_directory = parameters.value(directory_parameter);
-    if (!parameters.is(body_parameter, "none")) target.body_text = parameters.value(body_parameter);
+    if (!parameters.is(body_parameter, "none")) target.body_text = text_of(body_parameter);
     target.body_seed = parameters.number(late_seed_parameter);
     for (const std::string_view each : {test_parameter, selection_parameter}) {
-        if (!parameters.is(each, "none")) target.selection = parameters.value(each);
+        if (!parameters.is(each, "none")) target.selection = text_of(each);
     }
     target.has_report_symbols = parameters.is(report_symbols_parameter, "on");
     target.has_real_directory = parameters.is("real-directory", "on");

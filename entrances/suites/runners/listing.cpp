@@ -14,6 +14,7 @@
 #include <entrances/suites/runners/runner.hpp>
 #include <entrances/suites/runners/test_machine.hpp>
 #include <partita/text/failure.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/text/shell_words.hpp>
 
@@ -205,6 +206,7 @@ test_suite list_suite(const suite_source& options) {
     test_suite suite = options.list
                            ? suites::list_by_command(*options.list, options.run.value(), observe)
                            : list_command(options.command.value());
+    for (listed_test& each : suite.tests) each.name = masked_argument(each.name);
     std::set<std::string> names;
     std::erase_if(suite.tests,
                   [&](const listed_test& it) { return !names.insert(it.name).second; });

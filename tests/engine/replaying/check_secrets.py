@@ -10,6 +10,7 @@ import os
 import pathlib
 import shutil
 import subprocess
+import sys
 import unittest.mock
 import xml.dom.minidom
 
@@ -102,6 +103,29 @@ class Ordinary(SecretCase):
         text = self.checked("run", "--live", "--env=secret:PIN", "--", "sh", "-c",
                             'printf "is${PIN%7}"; sleep 1; printf "${PIN#k}x"', code=0)
         self.assertIn("is{secret:PIN}x\n", text)
+
+    def test_the_name_of_a_file_is_masked_if_it_has_a_quote(self):
+        self.variables(PIN='a"b')
+        self.assertIn("create is{secret:PIN}x", self.checked(
+            "run", "--trace", "--env=secret:PIN", "--", "sh", "-c", 'touch "is${PIN}x"', code=0))
+
+    def test_the_names_of_assertions_are_masked(self):
+        self.variables(PIN="7391")
+        write("lines", '{"always": "is7391x", "ok": true}',
+              '{"sometimes": "it is7391x", "ok": false}')
+        text = self.checked("explore", "--trials=1", "--verbose", "--env=secret:PIN", "--",
+                            "sh", "-c", 'cat lines >>"$PARTITA_REPORT"', code=0)
+        self.assertEqual(text.count("is{secret:PIN}x"), 2, text)
+
+    def test_the_complaint_of_a_runner_is_masked(self):
+        self.variables(PIN="7391")
+        self.assertIn("is{secret:PIN}x", self.checked(
+            "test", "--env=secret:PIN", '--list=echo "is${PIN}x" >&2; false', "--run=true", code=2))
+
+    def test_a_refused_option_does_not_repeat_its_value(self):
+        self.variables(PIN="7391")
+        self.assertIn("expected secret:NAME",
+                      self.checked("run", "--env=secret:PIN=is7391x", "--", "true", code=2))
 
     def test_a_mask_does_not_change_the_trace_hash(self):
         self.variables(PIN="7391")
@@ -255,6 +279,22 @@ class Variables(SecretCase):
             "--", "false", "--pin=7391", code=1, values=["--pin=7391"]))
         self.output("regress", "--corpus=out/found.db", code=1, values=["--pin=7391"])
         self.assert_files_masked(["--pin=7391"])
+
+    def test_the_names_of_tests_have_marks_and_follow_a_new_value(self):
+        self.variables(PIN="7391")
+        write("test_pin.py", "import os, pytest", "used = []",
+              "each = pytest.mark.parametrize('pin', [os.environ['PIN']])",
+              "@each\ndef test_first(pin): used.append(pin)",
+              "@each\ndef test_second(pin): assert not used")
+        text = self.output("test", "--env=secret:PIN", "--once", "--junit=out/a.xml",
+                           "--corpus=out/found.db", "--", sys.executable, "-m", "pytest",
+                           code=1, values=[])
+        self.assertIn("test_second[{secret:PIN}] fails after", " ".join(text.split()))
+        files = [*pathlib.Path("out").iterdir(), *pathlib.Path(".partita/pages").iterdir()]
+        for each in [text.encode(), *(bytes(it) + it.read_bytes() for it in files)]:
+            self.assertNotRegex(each, rb"(first|second).7391")
+        self.variables(PIN="5028")
+        self.assertIn("1 reproduces", self.partita("regress", "--corpus=out/found.db", code=1))
 
     def test_a_cluster_file_takes_a_secret(self):
         write("check", "#!/bin/sh", self.SCRIPT)

@@ -12,6 +12,7 @@
 #include <sstream>
 
 #include <partita/text/list.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/text/quote.hpp>
 
 #include "real_files.hpp"
@@ -35,7 +36,7 @@ std::string tool_result::complaint() const {
     constexpr std::size_t lines_max = 3;
     constexpr std::size_t line_bytes_max = 400;
     std::deque<std::string> last;
-    std::istringstream lines(errors);
+    std::istringstream lines(masked_output(errors));
     for (std::string line; std::getline(lines, line);) {
         if (line.find_first_not_of(" \t\r") == std::string::npos) continue;
         last.push_back(without_controls(line, line_bytes_max));
