@@ -7,7 +7,7 @@ if(PARTITA_GIT_URL)
     include(FetchContent)
     FetchContent_Declare(partita GIT_REPOSITORY ${PARTITA_GIT_URL} GIT_TAG ${PARTITA_GIT_TAG})
     FetchContent_MakeAvailable(partita)
-else()
+elseif(NOT TARGET partita::main)
     find_package(partita 0.1 CONFIG REQUIRED COMPONENTS main)
 endif()
 
