@@ -15,7 +15,7 @@
 #include <partita/trials/side_trials.hpp>
 
 namespace partita::detail {
-PARTITA_MESSAGE(undisturbed_facts, effort, time, services)
+PARTITA_MESSAGE(undisturbed_facts, effort, time, services, holding)
 PARTITA_MESSAGE(undisturbed_cache, entries, answers)
 }  // namespace partita::detail
 

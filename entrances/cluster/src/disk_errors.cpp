@@ -128,14 +128,21 @@ void disk_supervisor::restart_impaired() {
     }
 }
 
+bool disk_supervisor::is_silent(node_id server) const {
+    const supervised_resources& shared = resources_of(trial_, cluster_);
+    return shared.impaired.contains(server) &&
+           shared.requests->is_silent_since(server, trial_.control()->now() - answer_time_max);
+}
+
+bool disk_supervisor::has_silent() const {
+    return std::ranges::any_of(
+        cluster_.hosts, [this](const cluster_host& it) { return is_silent(it.address.node); });
+}
+
 void disk_supervisor::excuse_answering(bool has_failed) {
-    supervised_resources& shared = resources_of(trial_, cluster_);
-    const time_point since = trial_.control()->now() - answer_time_max;
     for (const cluster_host& each : cluster_.hosts) {
-        const node_id id = each.address.node;
-        if (!has_failed || !shared.impaired.contains(id) ||
-            !shared.requests->is_silent_since(id, since))
-            shared.excuses.grant(excuse::forced_restart, each.address.name);
+        if (!has_failed || !is_silent(each.address.node))
+            resources_of(trial_, cluster_).excuses.grant(excuse::forced_restart, each.address.name);
     }
 }
 

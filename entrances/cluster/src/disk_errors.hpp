@@ -71,11 +71,15 @@ class disk_supervisor {
     /// Stops their programs as the fault `stop` does. Servers then start again. Leaves out those
     /// that would not answer without the restart, so that the trial shows their hang.
     void restart_impaired();
+    /// Whether an impaired server has left a request without an answer for answer_time_max.
+    [[nodiscard]] bool has_silent() const;
     /// For the end of the side trial without restarts: grants the excuse to each server that
     /// answers, if only with errors. If the trial has no failure, all do.
     void excuse_answering(bool has_failed);
 
    private:
+    [[nodiscard]] bool is_silent(node_id server) const;
+
     live_trial& trial_;
     const cluster_layout& cluster_;
     note_cursor notes_;

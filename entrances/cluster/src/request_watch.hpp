@@ -36,10 +36,11 @@ class request_watch {
 
     /// Whether it has answered a request that it received after its last error, and all others.
     [[nodiscard]] bool has_answered_all(node_id server) const;
-    /// Whether a request has had neither an answer nor the end of its connection since that time.
+    /// Whether a request has had no answer since that time. The end of its connection counts as
+    /// one, unless the client has given up first.
     [[nodiscard]] bool is_silent_since(node_id server, time_point) const;
     /// Whether it keeps a connection open without an answer, although the client has closed it.
-    /// False if it already did before its first error: it may just not notice such ends.
+    /// False if it already did before a disk error: it may just not notice such ends.
     [[nodiscard]] bool holds_abandoned_request(node_id server) const;
 
    private:
@@ -48,6 +49,8 @@ class request_watch {
     struct server_requests {
         std::map<request_key, time_point> open{};
         std::map<request_key, time_point> abandoned{};  // those of `open`, with their end
+        /// By client. These outlast their connections, until that client gets any answer.
+        std::map<node_id, time_point> given_up{};
         time_point first_error = time_point::max();
         time_point last_error = time_point::max();
         std::function<void()> on_recovery{};
@@ -55,6 +58,7 @@ class request_watch {
     };
 
     void close(node_id server, const request_key&, bool is_answer);
+    void abandon(node_id server, const request_key&, time_point now);
 
     const cluster_layout& cluster_;
     std::map<node_id, server_requests> servers_;
@@ -62,7 +66,8 @@ class request_watch {
     std::map<node_id, node_id> answerers_;
 };
 
-/// Null unless the trial has `disk-exits=restart`, and can have faults already.
+/// Null unless the trial has `disk-exits=restart` or measures undisturbed_facts, and can have
+/// faults already.
 [[nodiscard]] request_watch* requests_of(supervised_resources&, const cluster_layout&);
 
 }  // namespace partita::detail

@@ -15,8 +15,11 @@ my ($mode, $has_failed, $count) = @ARGV;
 while (accept(PEER, SERVER)) {
     sysread(PEER, my $request, 99);
     sleep if $has_failed && $mode eq "hangs";
+    sleep 8 if $has_failed && $mode eq "refuses-late";
+    sysread(PEER, $request, 99), close(PEER), next if $has_failed && $mode eq "ignores";
+    open($watchers[@watchers], ">&PEER"), close(PEER), next if $request eq "watch\n";
     exit 3 if $has_failed && $mode eq "exits" && ++$count == 4;
-    my $is_stored = !($has_failed && $mode eq "refuses") &&
+    my $is_stored = !($has_failed && $mode =~ /refuses/) &&
         open(LOG, ">>log") && syswrite(LOG, "x" x 8192);
     $has_failed ||= !$is_stored;
     syswrite(PEER, $is_stored ? "ok\n" : "error\n");
@@ -95,6 +98,17 @@ class DiskErrors(ExperimentCase):
         self.assertIn("server does not answer", self.text(*self.run_store("hangs", client), code=1))
         self.text(*self.run_store("refuses", client))
 
+    def test_the_end_of_a_connection_that_the_client_has_given_up_is_no_answer(self):
+        ignored = self.run_store("ignores", "add 1; sleep 1; add 2", "final: bash final.sh")
+        self.assertIn("db is not restarted", self.text(*ignored, code=1))
+
+    def test_a_refusal_counts_although_it_comes_after_the_timeout(self):
+        late = self.run_store("refuses-late", "add 1", "final: bash final.sh", "recovers: 1h")
+        self.assertIn("forced-restart", self.excuses(*late))
+
+    def test_a_long_poll_is_no_hang(self):
+        self.text(*self.run_store("refuses", "add 1; sleep 1; add watch"))
+
     def test_an_exit_has_no_excuse_once_the_server_has_acknowledged_an_update(self):
         event = """echo '{"process":'$n',"type":"'%s'","f":"write","value":'$n'}'"""
         client = (f"for n in 1 2 3 4 5; do {event % 'invoke'}; "
@@ -123,13 +137,13 @@ class Exits(ExperimentCase):
     def test_only_a_crash_that_occurs_without_faults_is_intended(self):
         self.compile(CHILD)
         self.assertIn("child-crash", self.excuses("run", "--", "./a"))
-        self.assertIn("child crashed", self.text("explore", "--trials=2000", "--", "./a", code=1))
+        self.assertIn("child crashed", self.text("explore", "--", "./a", code=1))
 
 
 class Delays(ExperimentCase):
     def test_a_race_with_a_thread_that_sleeps_is_a_failure(self):
         self.compile(ACCOUNT % "balance = balance + 2; pthread_join(job, 0); return balance != 3;")
-        self.text("explore", "--trials=5000", "--", "./a", code=1)
+        self.text("explore", "--", "./a", code=1)
 
     def test_so_is_one_that_needs_several_stalls_to_outlast_the_sleep(self):
         self.compile(ACCOUNT.replace("50000", "200000") % """int seen = balance; getppid();

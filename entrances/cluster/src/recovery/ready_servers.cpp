@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <vector>
 
 #include <partita/processes/process_actor.hpp>
@@ -129,12 +130,16 @@ std::optional<server_failure> await_abandoned_requests(live_trial& trial,
                                                        const cluster_layout& cluster,
                                                        duration bound) {
     const supervised_resources& shared = resources_of(trial, cluster);
+    std::set<std::string> usual;
     const auto silent_server = [&] {
         return std::ranges::find_if(shared.impaired, [&](node_id it) {
-            return shared.requests->holds_abandoned_request(it);
+            return shared.requests->holds_abandoned_request(it) &&
+                   !usual.contains(cluster.name_of(it));
         });
     };
     const auto has_ended = [&] { return silent_server() == shared.impaired.end(); };
+    if (has_ended()) return std::nullopt;
+    usual = shared.lab->undisturbed({}).holding;
     if (has_ended()) return std::nullopt;
     trial.control()->allow_deviations(false);
     trial.take("fault resolve_all");

@@ -21,7 +21,8 @@ using server_failure = std::pair<node_id, recovery_failure>;
                                                                 duration bound);
 
 /// Clients that time out end well although their server hangs, and its restart would hide that. So
-/// an impaired server must first finish the requests that they have abandoned.
+/// an impaired server must first finish the requests that they have abandoned, if it does so
+/// without faults.
 [[nodiscard]] std::optional<server_failure> await_abandoned_requests(live_trial&,
                                                                      const cluster_layout&,
                                                                      duration bound);

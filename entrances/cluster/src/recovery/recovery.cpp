@@ -102,7 +102,11 @@ class recovery {
         try {
             run();
             const bool has_failed = !goes_on() || !failed_exit_.empty();
-            if (has_failed) wait(answer_time_max);
+            if (has_failed) {
+                wait(answer_time_max);
+                // A refusal may come long after its client has given up.
+                (void)control_.run_until([this] { return !supervisor_.has_silent(); }, bound_);
+            }
             supervisor_.excuse_answering(has_failed);
         } catch (const bound_reached&) {
             supervisor_.excuse_answering(true);

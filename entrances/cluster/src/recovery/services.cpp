@@ -12,6 +12,7 @@
 
 #include "cluster_control.hpp"
 #include "operations/operation_steps.hpp"
+#include "request_watch.hpp"
 #include "verdicts.hpp"
 #include "workload/prober.hpp"
 #include "workload/service_checks.hpp"
@@ -260,6 +261,11 @@ void measure_if_undisturbed(live_trial& trial, const cluster_layout& cluster,
     const trial_lab& lab = *resources_of(trial, cluster).lab;
     if (lab.task == nullptr || lab.task->skip) return;
     lab.task->facts = {lab.effort() - lab.setup_effort, trial.control()->now() - lab.setup_time};
+    const auto& requests = resources_of(trial, cluster).requests;
+    for (const cluster_host& each : cluster.hosts) {
+        if (requests && requests->holds_abandoned_request(each.address.node))
+            lab.task->facts.holding.insert(each.address.name);
+    }
     const undisturbed_plan& plan = lab.task->plan;
     std::vector<service> services = services_of(trial, cluster, earlier_lines);
     std::erase_if(services, [&plan](const service& it) {

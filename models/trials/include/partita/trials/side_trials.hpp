@@ -30,6 +30,8 @@ struct undisturbed_facts {
     /// The functions and `admin` commands that work. One that works on every server, of at least
     /// two, has their names.
     std::map<std::string, std::set<std::string>> services{};
+    /// The servers that hold on to a request which its client has given up, such as a long poll.
+    std::set<std::string> holding{};
 };
 
 /// By the plan and the parameters that they depend on. It changes only what a trial costs.
