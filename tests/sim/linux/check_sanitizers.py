@@ -103,7 +103,8 @@ class Findings:
             with self.subTest(sanitizers):
                 self.build(sanitizers, OVERFLOW)
                 self.assertIn("signed integer overflow", self.text("run", "--", "./a", code=1))
-                self.partita("run", "--env=UBSAN_OPTIONS=halt_on_error=0", "--", "./a", code=1)
+                for options in "halt_on_error=0", "halt_on_error=0:color=always":
+                    self.partita("run", f"--env=UBSAN_OPTIONS={options}", "--", "./a", code=1)
 
     def test_a_leak_fails_unless_the_options_allow_it(self):
         for sanitizer in "leak", "address":

@@ -118,7 +118,7 @@ bool begins_report(std::string_view text, const address_space& memory, long inst
         std::string_view in_report;
         std::string_view in_runtime;
     };
-    constexpr report_mark marks[] = {{": runtime error: ", "ubsan_"},
+    constexpr report_mark marks[] = {{" runtime error: ", "ubsan_"},  // a colour may precede it
                                      {"Sanitizer: ", "sanitizer_common"},
                                      {"WARNING: DATA RACE", "sanitizer_common"}};
     return std::ranges::any_of(marks, [&](const report_mark& mark) {
