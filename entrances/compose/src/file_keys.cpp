@@ -235,7 +235,10 @@ void add_image(machine_lines& lines) {
     if (words) lines.add("build", *words);
     if (words) report_build_keys(lines, *build);
     // The project cannot repair an image of others, and PostgreSQL's never ends a cut `initdb`.
-    if (!build && lines.service.is_server()) lines.add("first-start", {"off"});
+    const auto& own_key = lines.project.own_key;
+    const auto choice = own_key ? member(*own_key, "first-start") : std::nullopt;
+    const bool is_chosen = choice && !is_object(*choice);  // for all machines
+    if (!build && !is_chosen && lines.service.is_server()) lines.add("first-start", {"off"});
     if (!build && image.empty())
         lines.report(treatment::refused, "image", "expected it, or `build`");
     if (obstacle.empty()) return;

@@ -210,8 +210,10 @@ class Searches(ComposeCase):
         search = "--kinds=kill", "--trials=200"
         self.assertIn("faults in the first start of web",
                       self.text("explore", self.project(services), *search))
-        project = self.project(services, **{"x-partita": {"first-start": {"web": "on"}}})
-        self.assertIn('first-start: {web: "off"}', self.text("explore", project, *search, code=1))
+        for choice in {"web": "on"}, "on":
+            project = self.project(services, **{"x-partita": {"first-start": choice}})
+            self.assertIn('first-start: {web: "off"}',
+                          self.text("explore", project, *search, code=1))
 
     def test_an_image_that_is_older_than_its_files_is_not_tested(self):
         project = self.project({"web": {"image": self.image(), "build": {"context": "web"},
