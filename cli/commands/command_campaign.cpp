@@ -12,6 +12,7 @@
 #include <cli/campaign/shard.hpp>
 #include <cli/campaign/working_directory.hpp>
 #include <cli/commands/base_failures.hpp>
+#include <cli/commands/interruptible.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
@@ -105,7 +106,8 @@ campaign campaign_of(const session& invocation, const campaign_arguments& args) 
     if (args.base && args.continued_file)
         throw failure("--base, --continue: expected one of the two");
     if (args.base) check_base(*args.base);
-    campaign work = read_campaign(invocation, args.file, args.workers.jobs);
+    campaign work =
+        interruptible([&] { return read_campaign(invocation, args.file, args.workers.jobs); });
     if (!args.base) return work;
     const fs::path directory = fs::relative(work.directory);
     if (*directory.begin() == "..")

@@ -1,6 +1,7 @@
 #include <random>
 
 #include <cli/commands/base_failures.hpp>
+#include <cli/commands/interruptible.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/suites/suite_pages.hpp>
@@ -78,7 +79,7 @@ int test_suite_with(const session& invocation, suite_arguments args) {
     suite_context context = context_of(invocation, options);
     context.corpus_file = args.corpus;
     context.skips_known = args.skips_known;
-    test_suite suite = list_suite(options);
+    test_suite suite = interruptible([&] { return list_suite(options); });
     if (args.prints) {
         print_descriptions(context, suite, args.json);
         return exit_code::holds;

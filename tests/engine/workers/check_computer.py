@@ -76,6 +76,14 @@ class Load(ComputerCase):
         self.assertTrue(has_result)
         self.expect_end(search, 4, "")
 
+    def test_a_signal_before_the_search_ends_a_campaign_or_a_suite_with_a_line(self) -> None:
+        pathlib.Path("a.campaign").write_text(f"explore -- sh -c '{ENDLESS}'\n")
+        campaign = self.start("campaign", "run", "a.campaign")
+        campaign.send_signal(signal.SIGINT)
+        self.expect_end(campaign, 4, "interrupted")
+        suite = self.start("test", "--list=kill -INT $PPID; exit 130", "--run=true")
+        self.expect_end(suite, 4, "interrupted")
+
 
 class Limits(ComputerCase):
     def limited(self, limit: int, value: int, *words: str) -> subprocess.CompletedProcess[str]:
