@@ -551,7 +551,7 @@ class NodeTest(JavaScriptCase):
         self.check(["node", "--test"], ["node", "--test", "--test-name-pattern=sleep"], names)
 
     def test_a_plain_script_runs_only_in_a_trial(self):
-        write("a.test.js", "const test = (title, body) => body();",
+        write("a.test.js", "const test = (title, body) => body();  // or require('node:test')",
               'test("own", () => require("fs").writeFileSync("ran", ""));')
         self.assert_statuses(self.search("--once", "--", "node", "--test", code=0),
                              {"a.test.js": "stable"})

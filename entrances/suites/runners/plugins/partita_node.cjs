@@ -69,6 +69,8 @@ const hook = createHook({
     },
 });
 
+const stringOrComment = /("(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*')|\/\/.*|\/\*[^]*?\*\//g;
+
 /**
  * A file that does not use node:test is one test as a whole, whatever its functions are called.
  * @param {string} entry @returns {boolean}
@@ -76,7 +78,7 @@ const hook = createHook({
 function isPlainScript(entry) {
     const files = new Set([entry]);
     for (const file of files) {
-        const text = fs.readFileSync(file, "utf8");
+        const text = fs.readFileSync(file, "utf8").replace(stringOrComment, "$1");
         if (/(require|import|from)[\s(]*["'`]node:test["'`]/.test(text)) return false;
         for (const [, name] of text.matchAll(/(?:require|import|from)[\s(]*["'](\.[^"']*)["']/g)) {
             const stem = path.resolve(path.dirname(file), name).replace(/\.js$/, "");
