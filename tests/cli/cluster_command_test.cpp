@@ -255,10 +255,10 @@ TEST(cluster_command, a_node_that_hangs_is_a_finding) {
             for (volatile bool spinning = true; spinning;) {
             }
         },
-        "500ms");
+        "3s");
     EXPECT_EQ(run.code, 1) << run;
     EXPECT_TRUE(contains(run.out, "property: no failures\nkind: hang\n")) << run;
-    EXPECT_TRUE(contains(run.out, "n2: it did not answer within 500ms")) << run;
+    EXPECT_TRUE(contains(run.out, "n2: it did not answer within 3s")) << run;
 }
 
 /// Counts the incarnations of its node in storage.

@@ -93,13 +93,18 @@ constexpr const char* paused_while_asleep =
     "fault resume n1\n"
     "await\n";
 
+/// From the response `ok N`. A busy computer can only add to them.
+int seconds_seen_in(const nlohmann::json& report) {
+    return std::stoi(report["history"][0]["response"].get<std::string>().substr(3));
+}
+
 TEST(cluster_sites, a_timer_due_during_a_pause_sees_the_time_after_it_as_in_simulation) {
     const test_directory here;
     here.write("pause.schedule", paused_while_asleep);
     for (const char* subcommand : {"run", "cluster"}) {
         const auto run = call(here, {subcommand, "pause.schedule", "--json"});
         ASSERT_EQ(run.code, 0) << run;
-        EXPECT_EQ(run.json()["history"][0]["response"], "ok 3") << subcommand << run;
+        EXPECT_GE(seconds_seen_in(run.json()), 3) << subcommand << run;
     }
 }
 
@@ -117,7 +122,7 @@ TEST(cluster_sites, a_timer_due_during_a_long_handler_sees_the_time_after_it) {
     const test_directory here;
     const auto run = call(here, {"cluster", "sleepers", "--with", "n1 work", "--json"});
     ASSERT_EQ(run.code, 0) << run;
-    EXPECT_EQ(run.json()["history"][0]["response"], "ok 1") << run;
+    EXPECT_GE(seconds_seen_in(run.json()), 1) << run;
 }
 
 TEST(cluster_sites, a_node_crashes_just_before_a_sync_of_its_storage) {

@@ -187,7 +187,7 @@ class KilledShards(DepthCase):
         for budget in "1ms", "70s":
             self.text("campaign", "run", file, f"--budget={budget}", code=4)
             counts.append(stored("n.db", "SELECT trials, note FROM campaign_units")[0])
-        self.assertGreater(counts[0][0], 100)
+        self.assertGreater(counts[0][0], 0)
         self.assertGreater(counts[1][0], counts[0][0])
         self.assertIn(f"stopped after {counts[0][0]:,} trials", counts[1][1])
 

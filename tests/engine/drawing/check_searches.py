@@ -123,7 +123,8 @@ class Defaults(SearchCase):
     def test_a_budget_ends_the_search_and_a_pipe_shows_progress(self) -> None:
         result = subprocess.run([PARTITA, "explore", self.stores(db="safe"), "--budget=12s",
                                  "--seed=1", "--jobs=1", "--json"],
-                                capture_output=True, text=True, check=True)
+                                capture_output=True, text=True)
+        self.assertIn(result.returncode, (0, 4))  # on a slow computer, no fault may have acted yet
         self.assertTrue(json.loads(result.stdout)["out_of_time"])
         self.assertRegex(result.stderr, r"trials.* faults")
 

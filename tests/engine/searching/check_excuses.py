@@ -78,16 +78,14 @@ class Stores(ExcuseCase):
                                            "--no-shrink", code=1))
 
     def test_refusing_all_excuses_includes_those_with_an_option_of_their_own(self):
-        self.assertIn("SIGABRT", self.text("explore", self.store("abort"), "--trials=60",
-                                           "--kinds=disk", "--set=no-excuse=all", code=1))
+        self.assertIn("SIGABRT", self.text("explore", self.store("abort"), "--kinds=disk",
+                                           "--set=no-excuse=all", code=1))
 
     def test_a_double_free_is_no_orderly_exit(self):
-        self.assertIn("double free",
-                      self.text("explore", self.store("double-free"), "--trials=100", code=1))
+        self.assertIn("double free", self.text("explore", self.store("double-free"), code=1))
 
     def test_a_store_that_hangs_is_not_restarted(self):
-        self.assertIn("property: recovers",
-                      self.text("explore", self.store("hang"), "--trials=300", code=1))
+        self.assertIn("property: recovers", self.text("explore", self.store("hang"), code=1))
 
     def test_unsynced_first_files_fail(self):
         for mode, disk in ("format-unsynced", "ext4"), ("name-unsynced", "posix"):
@@ -192,7 +190,7 @@ class Determinism(ExcuseCase):
         self.assertIn("write", self.text("run", "--twice", "--", "./dice", "0", code=3))
         self.assertNotIn("has changed", self.text("explore", "--trials=1", "--", "./dice", "0",
                                                   code=3))
-        self.text("test", "--seed=1", "--", "./dice", "0", code=3)
+        self.text("test", "--seed=1", "--trials=20", "--", "./dice", "0", code=3)
         self.text("crash-test", "--check=true", "--", "sh", "-c", "./dice 0; touch a", code=3)
 
     def test_a_trial_that_outlasts_the_watchdog_is_checked_too(self):

@@ -48,12 +48,15 @@ class Livelocks(ClusterCase):
 
 class Deadlines(ClusterCase):
     def test_the_trial_that_the_budget_cuts_is_named(self):
-        words = "explore", "--budget=300ms", "--json", "--no-save"
-        command = "--", "sh", "-c", "while :; do :; done"
-        report = json.loads(self.partita(*words, *command, code=4))
-        self.assertEqual([it["name"] for it in report["excuses"]], ["cut-trial"])
-        report = json.loads(self.partita(*words, "--set=no-excuse=cut-trial", *command, code=4))
-        self.assertIn("trial did not end", json.dumps(report["first_inconclusive"]))
+        def first(key, *options):
+            """From the shortest search in which the trial has begun."""
+            reports = (json.loads(self.partita(
+                "explore", f"--budget={it}", "--json", "--no-save", *options,
+                "--", "sh", "-c", "while :; do :; done", code=4)) for it in ("300ms", "2s", "8s"))
+            return next(it[key] for it in reports if it.get(key))
+        self.assertEqual([it["name"] for it in first("excuses")], ["cut-trial"])
+        self.assertIn("trial did not end",
+                      json.dumps(first("first_inconclusive", "--set=no-excuse=cut-trial")))
 
 
 if __name__ == "__main__":

@@ -316,8 +316,13 @@ class Options(CommandCase):
                 f"maelstrom -w txn-list-append --bin stored.py --consistency-models {level}", 2))
 
     def test_the_time_limit_ends_a_search_that_holds(self) -> None:
-        report = self.search("-w broadcast --bin gossip.py --time-limit 1 --trials 1000000000 "
-                             "--nemesis none")
+        for seconds in 1, 4, 16, 64:  # until a trial has ended
+            report = json.loads(subprocess.run(
+                [PARTITA, "maelstrom", "--json", "--seed=1", "-w", "broadcast", "--bin=gossip.py",
+                 f"--time-limit={seconds}", "--trials=1000000000", "--nemesis=none"],
+                cwd=self.folder, capture_output=True).stdout)
+            if report["trials"] > 0:
+                break
         self.assertEqual((report["verdict"], report["interrupted"]), ("holds", False))
 
     def test_topologies(self) -> None:

@@ -15,7 +15,7 @@ import xml.etree.ElementTree as xml
 
 from case import PARTITA, ROOT
 from cluster_case import write
-from seeds import with_seed
+from seeds import ENOUGH_TRIALS, with_seed
 from suite_case import SuiteCase
 
 # `./suite NAME` runs one test, and `./suite` the first two, with the output of Go.
@@ -524,7 +524,7 @@ class Clocks(SuiteCase):
     def test_a_sleep_is_a_finding_and_a_timeout_of_its_length_is_not(self):
         write("go.mod", "module shop", "go 1.19")
         write("shop_test.go", WAITING_TEST % "time.Sleep(20 * time.Millisecond)")
-        [test] = self.search("--", "go", "test", code=1, trials=300).values()
+        [test] = self.search("--", "go", "test", code=1, trials=ENOUGH_TRIALS).values()
         self.assertEqual((test["status"], test["failures"][0]["sleep_us"]), ("flaky", 20_000))
         write("shop_test.go", WAITING_TEST % (
             "select { case <-done: return; case <-time.After(20 * time.Millisecond): }"))

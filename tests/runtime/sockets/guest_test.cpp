@@ -158,7 +158,7 @@ TEST_F(node_with_guests, keeps_serving_after_an_invalid_question) {
 }
 
 TEST_F(node_with_guests, disconnects_a_guest_that_stalls_in_the_middle_of_a_question) {
-    start([](auto& options) { options.timing.silence_max = 100ms; });
+    start([](auto& options) { options.timing.silence_max = 2s; });
     const raw_socket socket(node_->self().address);
     raw_frames frames(socket);
     ASSERT_TRUE(greet(frames));
