@@ -14,6 +14,7 @@
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
+#include <partita/text/secrets.hpp>
 
 namespace partita::cli {
 namespace {
@@ -51,8 +52,11 @@ trap 'exit 125' HUP INT TERM
 work=$scratch/work
 )sh";
 
-/// The simulated working directory becomes the real one.
+/// The simulated working directory becomes the real one, and a secret comes from its variable.
 std::string script_word(const std::string& word) {
+    const std::string name = word.substr(0, word.find('='));
+    if (marked_names(word) == std::vector{name} && word == name + "=" + mark_of(name))
+        return name + "=\"${" + name + ":?}\"";
     const std::string_view home = simulated_directory();
     const std::size_t position = word.find(home);
     if (position == std::string::npos) return shell_line({word});

@@ -6,7 +6,6 @@
 #include <cli/report/progress_bar.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
-#include <partita/text/masks.hpp>
 #include <partita/text/number.hpp>
 
 namespace partita::cli {
@@ -196,7 +195,7 @@ std::vector<occurrence_report> occurrences_of(const application& app,
         const std::string subject = kind.is_always ? "an `always` assertion that was not reached"
                                     : count.evaluated == 0 ? "an assertion that was not reached"
                                                            : "an assertion";
-        all.push_back({{masked_output(name), subject + place}, count.satisfied});
+        all.push_back({{name, subject + place}, count.satisfied});
     }
     return all;
 }
@@ -207,8 +206,8 @@ std::optional<std::vector<assertion_report>> assertion_reports(const assertion_c
         const assertion_status& first = count.declaration;
         // Guidance by itself asserts nothing.
         if (first.is_always || first.must_be_reached)
-            all.push_back({masked_output(name), first.is_always ? "always" : "sometimes",
-                           first.location, count.evaluated});
+            all.push_back(
+                {name, first.is_always ? "always" : "sometimes", first.location, count.evaluated});
     }
     return only_if(!all.empty(), all);
 }

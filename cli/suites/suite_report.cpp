@@ -105,7 +105,7 @@ std::vector<std::string> failed_names(const listed_test& test, const violation& 
     std::vector<std::string> names;
     if (test.is_whole_program && problem.failure) {
         for (const reported_error& each : problem.failure->errors) {
-            const std::string name = masked_argument(each.test);
+            const std::string name = masked_output(each.test);
             if (!name.empty() && std::ranges::count(names, name) == 0) names.push_back(name);
         }
     }

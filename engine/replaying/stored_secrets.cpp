@@ -86,6 +86,7 @@ counterexample without_secrets(const application& app, const counterexample& fin
     const auto mask = [](const std::string& it) { return masked(it); };
     counterexample entry = finding;
     entry.violation.explanation = masked_prose(entry.violation.explanation);
+    entry.violation.property = masked(entry.violation.property);  // an assertion has any name
     change_identity(entry.violation, masked_identity);
     for (auto& [name, text] : entry.inputs) {
         if (name != app.file_parameter && name != secrets_input) text = mask(text);
@@ -111,8 +112,8 @@ void restore_secrets(const application& app, stored_schedule& read) {
     const secret_values values = secrets_for(app, to_json(read.schedule));
     if (values.empty()) return;
     const auto unmask = [&](const std::string& it) { return unmasked(it, values); };
-    // These keep their marks until a program starts.
-    read.schedule = with_changed_texts(read.schedule, unmask, {"command", "env"});
+    // These have quoted words, and so keep their marks until they are split.
+    read.schedule = with_changed_texts(read.schedule, unmask, {"command", "env", "together"});
     if (!read.finding) return;
     violation& problem = read.finding->violation;
     problem.explanation = masked_prose(unmask(problem.explanation));

@@ -8,6 +8,7 @@
 #include <partita/runtime/random_source.hpp>
 #include <partita/schedules/excuses.hpp>
 #include <partita/text/list.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/trials/test_parameters.hpp>
 #include <partita/trials/violation_kinds.hpp>
 
@@ -185,7 +186,7 @@ std::optional<test_failure> group_search::unlisted_in(const reported_run& whole)
     return unsupported(whole.target.base,
                        "the runner reports a test that it does not list, so that test has not been "
                        "searched: " +
-                           *unlisted);
+                           masked_argument(*unlisted));
 }
 
 test_findings group_search::run_whole() const {

@@ -29,9 +29,10 @@ std::string label_of(const test_company& company) {
 std::optional<test_company> company_in(const schedule& input) {
     const auto label = input.application.parameters.find(std::string(together_parameter));
     if (label == input.application.parameters.end()) return std::nullopt;
-    const auto lines = shell_words(unmasked(label->second, known_secrets()), together_parameter);
+    const auto lines = shell_words(label->second, together_parameter);
     if (!lines || lines->size() != 1 || lines->front().words.size() < 2) return std::nullopt;
-    const std::vector<std::string>& words = lines->front().words;
+    std::vector<std::string> words = lines->front().words;
+    for (std::string& each : words) each = unmasked(each, known_secrets());
     const auto* const relation = std::ranges::find(relation_names, words[0]);
     const auto order = parse_number(words[1]);
     if (relation == relation_names.end() || !order || *order > UINT32_MAX) return std::nullopt;

@@ -117,6 +117,15 @@ bool is_whole_word(std::string_view before, std::string_view after) {
 /// within a script, must not get one by chance.
 bool is_whole_argument(std::string_view before, std::size_t size, std::string_view after) {
     constexpr std::size_t chance_bytes_max = 2;
+    constexpr std::size_t brackets_bytes_max = 256;
+    // The name of a test has its parameters in brackets, as in `test_pin[alice-42]`.
+    const std::string_view near =
+        before.substr(before.size() - std::min(before.size(), brackets_bytes_max));
+    const std::size_t sign = near.find_last_of("[] ");
+    if (sign != near.npos && near[sign] == '[' && !after.empty() &&
+        (size > chance_bytes_max ||
+         (is_one_of_signs(near.back(), "[-") && is_one_of_signs(after.front(), "]-"))))
+        return true;
     if (size <= chance_bytes_max) return after.empty() && (before.empty() || before.back() == '=');
     return (before.empty() || is_one_of_signs(before.back(), " \t\"'=:,[") ||
             follows_option(before)) &&
@@ -240,9 +249,11 @@ bool mask_set::add_forms(const std::string& name, const std::string& value,
     if (!ordinary_text_.ends_with(ordinary_text)) ordinary_text_.append("\n").append(ordinary_text);
     if (!add_form(name, value, is_ordinary)) return false;
     if (value.size() > encoded_bytes_max) return true;
+    std::set<std::string> earlier{value};
     for (const detail::secret_form& each : detail::secret_forms()) {
         const std::string text = each.of(value);
-        if (text != value && (text.size() >= part_bytes_min || each.suffix == "~password"))
+        if (earlier.insert(text).second &&
+            (text.size() >= part_bytes_min || each.suffix == "~password"))
             add_form(name + std::string(each.suffix), text, is_ordinary);
     }
     return true;
@@ -261,9 +272,10 @@ void mask_set::add_declared(const std::string& name, const std::string& value,
     // Partita's own long numbers are round, or differ from run to run.
     if (!is_distinct && !is_like_id && has_only(value, "0123456789") && !value.ends_with("000"))
         add_word(name, value);
+    std::set<std::string> earlier;
     for (const detail::secret_form& each : detail::secret_forms()) {
         const std::string text = each.of(value);
-        if ((each.suffix.empty() || text != value) && text.size() >= each.declared_bytes_min &&
+        if (earlier.insert(text).second && text.size() >= each.declared_bytes_min &&
             (text.size() <= password_bytes_max || !is_distinct)) {
             index({.label = name + std::string(each.suffix),
                    .text = text,

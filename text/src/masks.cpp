@@ -51,6 +51,17 @@ std::size_t usual_words_size(std::string_view text) {
     return 0;
 }
 
+/// Partita has escaped what a program has printed, which may have had escapes of its own.
+std::string masked_escapes(std::string_view text, bool is_quoted) {
+    const auto plain = unescaped(text);
+    if (!plain || *plain == text) return masked_output(text);
+    const std::string safe = masked_escapes(*plain, false);
+    if (safe == *plain) return masked_output(text);
+    // The quotes keep escaped() from changing the outer blanks.
+    const std::string whole = is_quoted ? in_quotes(safe) : escaped('"' + safe + '"');
+    return masked_output(whole.substr(1, whole.size() - 2));
+}
+
 /// The keys say where a string of Partita's JSON comes from.
 std::string masked_member(std::string_view text, std::span<const std::string> keys) {
     constexpr std::array output_keys{"lines", "message", "assertion", "details", "statement"};
@@ -140,12 +151,12 @@ std::string masked_prose(std::string_view text) {
             ++place;
             continue;
         }
-        result.append(masked_output(text.substr(done, place - done)))
+        result.append(masked_escapes(text.substr(done, place - done), false))
             .append(text.substr(place, size));
         place += size;
         done = place;
     }
-    return result + masked_output(text.substr(done));
+    return result + masked_escapes(text.substr(done), false);
 }
 
 std::string masked_quotes(std::string_view text) {
@@ -156,7 +167,7 @@ std::string masked_quotes(std::string_view text) {
         while (end < text.size() && text[end] != '"') end += text[end] == '\\' ? 2 : 1;
         end = std::min(end, text.size());
         result.append(text.substr(0, quote + 1))
-            .append(masked_output(text.substr(quote + 1, end - quote - 1)))
+            .append(masked_escapes(text.substr(quote + 1, end - quote - 1), true))
             .append(text.substr(end, 1));
         text.remove_prefix(std::min(end + 1, text.size()));
     }
@@ -198,7 +209,8 @@ std::string masked_argument(std::string_view word) {
 }
 
 std::string masked_parameter(std::string_view name, const std::string& value) {
-    constexpr std::array texts{"check", "setup", "test", "selection", "together", "body"};
+    constexpr std::array texts{"check",     "setup",    "test", "only-test",
+                               "selection", "together", "body"};
     if (std::ranges::count(texts, name) != 0) return masked_argument(value);
     if (known_secrets().empty() || (name != "command" && name != "env")) return value;
     const auto lines = shell_words(value, "");

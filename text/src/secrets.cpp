@@ -7,8 +7,11 @@
 #include <partita/text/hash.hpp>
 #include <partita/text/json.hpp>
 #include <partita/text/label_word.hpp>
+#include <partita/text/legible.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/program_failure.hpp>
+#include <partita/text/quote.hpp>
+#include <partita/text/utf8.hpp>
 
 #include "secret_forms.hpp"
 
@@ -80,6 +83,35 @@ std::string xml_escaped(std::string_view value) {
     return text;
 }
 
+/// As Python shows a text that has both kinds of quotes.
+std::string python_escaped(std::string_view value) {
+    std::string text;
+    for (const char each : escaped(value)) text += each == '\'' ? "\\'" : std::string(1, each);
+    return text;
+}
+
+/// As pytest has a parameter in the name of a test.
+std::string ascii_escaped(std::string_view value) {
+    std::string text;
+    while (!value.empty()) {
+        const utf8_letter character = first_letter(value);
+        if (character.size <= 1) {
+            text += value.front() == ' ' ? " " : escaped(value.substr(0, 1));
+        } else {
+            const std::size_t digits = character.code <= 0xff     ? 2
+                                       : character.code <= 0xffff ? 4
+                                                                  : 8;
+            const std::string hex = to_hex(character.code);
+            text += (digits == 2   ? "\\x"
+                     : digits == 4 ? "\\u"
+                                   : "\\U") +
+                    hex.substr(hex.size() - digits);
+        }
+        value.remove_prefix(std::max<std::size_t>(character.size, 1));
+    }
+    return text;
+}
+
 std::string in_capitals(std::string_view value) {
     std::string text(value);
     for (char& each : text) {
@@ -95,7 +127,9 @@ constexpr std::array all_forms{
     secret_form{"", [](std::string_view it) { return std::string(it); }},
     secret_form{"~password", password_in}, secret_form{"~url", url_encoded},
     secret_form{"~json", json_escaped}, secret_form{"~xml", xml_escaped},
-    secret_form{"~label", label_word},
+    secret_form{"~label", label_word}, secret_form{"~escaped", escaped},
+    secret_form{"~legible", legible}, secret_form{"~python", python_escaped},
+    secret_form{"~ascii", ascii_escaped},
     // As in the identity of a failure.
     secret_form{"~words", stable_words, variant_bytes_min},
     secret_form{"~capitals", in_capitals, variant_bytes_min},

@@ -12,6 +12,7 @@
 #include <partita/faults/kind.hpp>
 #include <partita/text/legible.hpp>
 #include <partita/text/list.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/text/number.hpp>
 
 namespace partita::engine {
@@ -319,7 +320,7 @@ PARTITA_PARTIAL_MESSAGE(damage_report, kind, node, fault, fault_event, change, r
 struct sync_report {
     const missing_sync& sync;
     const file_log& log;
-    std::string path = synced_path(log.calls[sync.after]);
+    std::string path = masked_output(synced_path(log.calls[sync.after]));
     std::uint64_t after_event = log.calls[sync.after].event;
 };
 PARTITA_PARTIAL_MESSAGE(sync_report, path, after_event)

@@ -207,7 +207,7 @@ result<void> apply_checker(layout_builder& builder, const cluster_line& line) {
     });
     if (!check) return tl::unexpected(check.error());
     if (!line.name.empty()) check->property = line.name;
-    if (check->property != "history" && property_of_assertion(line.name) != line.name)
+    if (check->property != "history" && is_reserved_property(line.name))
         return bad_input("found " + shown(line.name) + ", expected a name that no property has");
     builder.layout.checks.push_back(*check);
     if (check->checker != nullptr) return {};

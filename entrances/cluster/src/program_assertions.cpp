@@ -5,6 +5,7 @@
 #include <map>
 
 #include <partita/processes/assertions.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/trials/account.hpp>
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/printed_history.hpp>
@@ -14,6 +15,46 @@
 
 namespace partita::detail {
 namespace {
+
+/// Finds the first assertion that fails, or with a name only that one. A violation is certain even
+/// if another line cannot be used, so such a line is bad input only if there is none.
+std::optional<finding> check_assertions(const trace& log, const name_map& hosts,
+                                        const std::optional<std::string>& name) {
+    std::map<std::string, assertion_kind> kinds;
+    std::optional<std::string> problem;
+    for (const traced_event& each : log.events()) {
+        const std::string host = each.kind == event_kind::note ? host_name(hosts, each.node) : "";
+        if (const auto invalid = note_in<invalid_report>(log, each); invalid && !problem)
+            problem = host + ": " + invalid->problem;
+        const auto assertion = note_in<program_assertion>(log, each);
+        if (!assertion) continue;
+        if (kinds.try_emplace(assertion->name, assertion->kind).first->second != assertion->kind) {
+            problem = problem.value_or(host + ": \"" + assertion->name +
+                                       "\" is both an always and a sometimes; expected two names");
+            continue;
+        }
+        if (!assertion->is_violated() || is_report_of_disk_error(log, each, *assertion)) continue;
+        const std::string property = property_of_assertion(assertion->name);
+        if (name && property != masked_output(*name)) continue;
+        // A command of a template has one.
+        const std::optional<program_failure> failure = failure_of(log, each);
+        const std::string& details = failure ? failure->description : assertion->details;
+        const std::string text = "\"" + assertion->name + "\" " +
+                                 (assertion->must_be_reached ? "is false on " : "fails on ") +
+                                 host +
+                                 (assertion->location.empty() ? "" : " at " + assertion->location) +
+                                 (details.empty() ? "" : ": " + details);
+        return finding{.kind = std::string(assertion_kind_text),
+                       .explanation = text,
+                       .citation = {.event = each.id.value, .words = details},
+                       .property = property,
+                       .failure = failure};
+    }
+    if (problem) throw unusable_output(*problem);
+    return std::nullopt;
+}
+
+}  // namespace
 
 bool is_reserved_property(std::string_view name) {
     constexpr std::array<std::string_view, 16> names{assertions_property,
@@ -35,48 +76,8 @@ bool is_reserved_property(std::string_view name) {
     return std::ranges::count(names, name) != 0;
 }
 
-/// Finds the first assertion that fails, or with a name only that one. A violation is certain even
-/// if another line cannot be used, so such a line is bad input only if there is none.
-std::optional<finding> check_assertions(const trace& log, const name_map& hosts,
-                                        const std::optional<std::string>& name) {
-    std::map<std::string, assertion_kind> kinds;
-    std::optional<std::string> problem;
-    for (const traced_event& each : log.events()) {
-        const std::string host = each.kind == event_kind::note ? host_name(hosts, each.node) : "";
-        if (const auto invalid = note_in<invalid_report>(log, each); invalid && !problem)
-            problem = host + ": " + invalid->problem;
-        const auto assertion = note_in<program_assertion>(log, each);
-        if (!assertion) continue;
-        if (kinds.try_emplace(assertion->name, assertion->kind).first->second != assertion->kind) {
-            problem = problem.value_or(host + ": \"" + assertion->name +
-                                       "\" is both an always and a sometimes; expected two names");
-            continue;
-        }
-        if (!assertion->is_violated() || is_report_of_disk_error(log, each, *assertion)) continue;
-        const std::string property = property_of_assertion(assertion->name);
-        if (name && property != *name) continue;
-        // A command of a template has one.
-        const std::optional<program_failure> failure = failure_of(log, each);
-        const std::string& details = failure ? failure->description : assertion->details;
-        const std::string text = "\"" + assertion->name + "\" " +
-                                 (assertion->must_be_reached ? "is false on " : "fails on ") +
-                                 host +
-                                 (assertion->location.empty() ? "" : " at " + assertion->location) +
-                                 (details.empty() ? "" : ": " + details);
-        return finding{.kind = std::string(assertion_kind_text),
-                       .explanation = text,
-                       .citation = {.event = each.id.value, .words = details},
-                       .property = property,
-                       .failure = failure};
-    }
-    if (problem) throw unusable_output(*problem);
-    return std::nullopt;
-}
-
-}  // namespace
-
 std::string property_of_assertion(const std::string& name) {
-    return is_reserved_property(name) ? "assertion " + name : name;
+    return is_reserved_property(name) ? "assertion " + name : masked_output(name);
 }
 
 property all_assertions(const name_map& hosts) {

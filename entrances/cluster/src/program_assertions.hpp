@@ -20,7 +20,8 @@ inline constexpr std::string_view assertion_kind_text = "assertion failed";
 [[nodiscard]] std::optional<property> one_assertion(const std::string& name, const name_map& hosts);
 /// For application::assertions_in.
 [[nodiscard]] std::vector<assertion_status> assertions_in(const trace&);
-/// The name of an assertion's property. It has a prefix if Partita uses the name itself.
+[[nodiscard]] bool is_reserved_property(std::string_view name);
+/// The name of an assertion's property, with marks for secrets. It has a prefix if it is reserved.
 [[nodiscard]] std::string property_of_assertion(const std::string& name);
 
 }  // namespace partita::detail

@@ -31,6 +31,7 @@ test_suite list_rspec(const word_list& command) {
     plugin_list list = read_list();
     // RSpec does not say whether it has drawn its seed, or a helper of the tests has set it.
     list.shuffles = list.order != 0 && read_list().order != list.order;
+    list.order = 0;  // a fixed seed needs no option
     test_suite suite;
     add_plugin_group(suite,
                      {.name = "rspec",

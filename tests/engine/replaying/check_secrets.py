@@ -117,6 +117,22 @@ class Ordinary(SecretCase):
                             "sh", "-c", 'cat lines >>"$PARTITA_REPORT"', code=0)
         self.assertEqual(text.count("is{secret:PIN}x"), 2, text)
 
+    def test_a_failed_assertion_reproduces_with_another_value(self):
+        write("report", """echo '{"always": "is'$PIN'x", "ok": false}' >>"$PARTITA_REPORT" """)
+        self.variables(PIN="zq7")
+        self.checked("explore", "--trials=1", "--env=secret:PIN", "--", "sh", "report")
+        self.assertNotIn(b"iszq7x", pathlib.Path("partita.db").read_bytes())
+        self.variables(PIN="Xk29fjqpZ")
+        self.assertIn("1 reproduces", self.checked("regress"))
+
+    def test_escapes_of_partita_and_of_python_hide_nothing(self):
+        for value in "q\x1b[1mz", "p\u00e4\\\u0142\"w'd":
+            self.variables(PIN=value)
+            for form in "{}", "{!r}":
+                write("show.py", "import os", f"exit('<{form}>'.format(os.environ['PIN']))")
+                text = self.checked("run", "--env=secret:PIN", "--", sys.executable, "show.py")
+                self.assertRegex(text, r"<'?\{secret:PIN[~a-z]*\}'?>")
+
     def test_the_complaint_of_a_runner_is_masked(self):
         self.variables(PIN="7391")
         self.assertIn("is{secret:PIN}x", self.checked(
@@ -281,18 +297,18 @@ class Variables(SecretCase):
         self.assert_files_masked(["--pin=7391"])
 
     def test_the_names_of_tests_have_marks_and_follow_a_new_value(self):
-        self.variables(PIN="7391")
+        self.variables(PIN="7\u00e491")
         write("test_pin.py", "import os, pytest", "used = []",
-              "each = pytest.mark.parametrize('pin', [os.environ['PIN']])",
+              "each = pytest.mark.parametrize('pin', ['al-' + os.environ['PIN']])",
               "@each\ndef test_first(pin): used.append(pin)",
               "@each\ndef test_second(pin): assert not used")
         text = self.output("test", "--env=secret:PIN", "--once", "--junit=out/a.xml",
                            "--corpus=out/found.db", "--", sys.executable, "-m", "pytest",
                            code=1, values=[])
-        self.assertIn("test_second[{secret:PIN}] fails after", " ".join(text.split()))
+        self.assertIn("test_second[al-{secret:PIN~ascii}] fails after", " ".join(text.split()))
         files = [*pathlib.Path("out").iterdir(), *pathlib.Path(".partita/pages").iterdir()]
         for each in [text.encode(), *(bytes(it) + it.read_bytes() for it in files)]:
-            self.assertNotRegex(each, rb"(first|second).7391")
+            self.assertNotRegex(each, rb"al.7")
         self.variables(PIN="5028")
         self.assertIn("1 reproduces", self.partita("regress", "--corpus=out/found.db", code=1))
 

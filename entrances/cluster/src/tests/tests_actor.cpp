@@ -11,6 +11,7 @@
 #include <partita/runtime/coverage.hpp>
 #include <partita/runtime/machine_port.hpp>
 #include <partita/runtime/node.hpp>
+#include <partita/text/masks.hpp>
 #include <partita/text/quote.hpp>
 
 #include "job_reports.hpp"
@@ -198,7 +199,8 @@ std::vector<std::string> test_messages_of(const program_failure& failure) {
 std::unique_ptr<behaviour> make_tests_actor(const node& host, cluster_actor_options options) {
     supervised_resources& resources = resources_of(host);
     if (const auto& suite = options.host.suite) {
-        const std::string& test = resources.parameters->value(only_test_parameter);
+        const std::string test =
+            unmasked(resources.parameters->value(only_test_parameter), known_secrets());
         engine::test_launch launch =
             suite->launch_of(test == "none" ? word_list{} : word_list{test});
         options.host.program.command = std::move(launch.command);

@@ -48,7 +48,8 @@ module Partita
       tests = examples.map { |it| { name: name_of(it), title: it.full_description.strip } }
       config = RSpec.configuration
       is_random = config.ordering_registry.fetch(:global).is_a?(RSpec::Core::Ordering::Random)
-      entry = { command: COMMAND, tests: tests, can_shuffle: 1, order: is_random ? config.seed : 0 }
+      entry = { command: COMMAND, tests: tests, can_shuffle: 1,
+                order: is_random ? config.seed % 0xFFFF_FFFF + 1 : 0 } # only to be compared
       File.write(LIST_FILE, "#{JSON.generate(entry)}\n", mode: "a")
       File.binwrite("#{LIST_FILE}.variables", File.binread("/proc/self/environ"))
       skip_exit_hooks
