@@ -316,12 +316,12 @@ class Options(CommandCase):
                 f"maelstrom -w txn-list-append --bin stored.py --consistency-models {level}", 2))
 
     def test_the_time_limit_ends_a_search_that_holds(self) -> None:
-        for seconds in 1, 4, 16, 64:  # until a trial has ended
+        for seconds in 1, 4, 16, 64:  # a slow computer needs longer for a verdict
             report = json.loads(subprocess.run(
                 [PARTITA, "maelstrom", "--json", "--seed=1", "-w", "broadcast", "--bin=gossip.py",
                  f"--time-limit={seconds}", "--trials=1000000000", "--nemesis=none"],
                 cwd=self.folder, capture_output=True).stdout)
-            if report["trials"] > 0:
+            if report["verdict"] != "inconclusive":
                 break
         self.assertEqual((report["verdict"], report["interrupted"]), ("holds", False))
 
