@@ -294,8 +294,8 @@ class Options(CommandCase):
             "--latency 20 --latency-dist exponential --topology line --concurrency 2n --log-stderr "
             "--first-id 0 --nemesis partition --seed 1 -- once --a,b", 1)
         for part in [r"args=once,--a\x2cb", "bin=./gossip.py", "latency=exponential:0ms+20ms",
-                     "pace=100ms", "topology=line", "links=unordered",
-                     "n2 stderr: neighbours n0"]:
+                     "pace=100ms", "topology=line", "links=unordered", "stderr=on",
+                     "first-id=0"]:
             self.assertIn(part, output)
 
     def test_the_rarer_options_of_maelstrom_are_accepted(self) -> None:
