@@ -170,7 +170,7 @@ class Processes(ExcuseCase):
 
     def test_the_threshold_of_delays_is_a_setting_of_either_entrance(self):
         compiled(write("wait.cpp", WAIT), "wait")
-        search = "explore", "--trials=300", "--no-shrink"
+        search = "explore", "--trials=2000", "--no-shrink"
         self.assertIn("delay-max=auto", self.text("explore", "--print", "--", "./wait"))
         self.assertIn("sensitive-to-time", self.excuses(*search, "--", "./wait"))
         self.text(*search, "--delay-max=off", "--", "./wait", code=1)

@@ -149,9 +149,9 @@ class Input(ClusterCase):
 
     def test_the_declared_faults_are_the_default_of_a_search(self) -> None:
         file = self.cluster("node: cat", "node: cat", "faults: kill partition, at most 2")
-        bounds = self.report("explore", file, "--trials=2")["bounds"]
+        bounds = self.report("explore", file, "--trials=50")["bounds"]
         self.assertEqual((sorted(bounds["kinds"]), bounds["tolerance"]), (["kill", "partition"], 2))
-        bounds = self.report("explore", file, "--trials=2", "--kinds=crash")["bounds"]
+        bounds = self.report("explore", file, "--trials=50", "--kinds=crash")["bounds"]
         self.assertEqual(list(bounds["kinds"]), ["crash"])
 
 
