@@ -177,6 +177,19 @@ void end_first_start(live_trial& trial, const cluster_layout& cluster, const set
                                     duration{0});  // throws after an exit
 }
 
+/// The last exit of each machine under a restart policy, before that event.
+std::string exits_text(const trace& log, const auto& name_of, std::uint64_t event = UINT64_MAX) {
+    std::map<node_id, std::string> exits;
+    for (const traced_event& each : log.events()) {
+        if (const auto end = note_in<policy_exit>(log, each); end && each.id.value < event)
+            exits[each.node] = description_of(log, each, end->description);
+    }
+    std::string text;
+    for (const auto& [id, description] : exits)
+        text += "; " + name_of(id) + " has been restarted after it " + description;
+    return text;
+}
+
 /// Ends the trial with a violation if a server has exited or has not become ready.
 void judge_first_start(live_trial& trial, const cluster_layout& cluster,
                        const settings& parameters) {
@@ -185,15 +198,17 @@ void judge_first_start(live_trial& trial, const cluster_layout& cluster,
     if (control.has_property("exits")) trial.take("check exits");
     if (!control.has_property("recovers") || parameters.is("recovers", "off")) return;
     const auto starts = trial.trace().notes<program_start>();
+    const std::string exits =
+        exits_text(trial.trace(), [&](node_id it) { return cluster.name_of(it); });
     for (const auto& job : trial.trace().notes<job_failure>()) {
         // Until its program starts, the jobs of a machine are `setup` commands.
         const auto start =
             std::ranges::find_if(starts, [&](const auto& it) { return it.node == job.node; });
         if (start == starts.end()) continue;
-        const recovery_failure failure{
-            "server is not ready",
-            start->value.name +
-                " was not ready after a fault in the first start: " + job.value.description};
+        const recovery_failure failure{"server is not ready",
+                                       start->value.name +
+                                           " was not ready after a fault in the first start: " +
+                                           job.value.description + exits};
         act_on(trial, job.node, [failure](fiber_context& self) { self.note(failure); });
     }
     trial.take("wait 1ms");  // lets the fibers run
@@ -283,13 +298,6 @@ void run_setup(live_trial& trial, const cluster_layout& cluster, const settings&
     request<start_client>(trial, cluster.nodes_with(host_role::client));
 }
 
-std::string exits_text(const name_map& hosts, const std::map<node_id, std::string>& exits) {
-    std::string text;
-    for (const auto& [id, description] : exits)
-        text += "; " + host_name(hosts, id) + " has been restarted after it " + description;
-    return text;
-}
-
 }  // namespace
 
 test_template selected_template(const test_template& all, const settings& parameters) {
@@ -313,23 +321,22 @@ std::optional<std::string> setup_problem(const name_map& hosts, const trace& log
     using enum violation_kind;
     if (is_one_of(kind_of(failure), client_failed, server_failed, no_recovery)) return std::nullopt;
     std::map<node_id, std::string> running;
-    std::map<node_id, std::string> last_exits;  // under a restart policy
+    const auto name_of = [&](node_id it) { return host_name(hosts, it); };
     for (const traced_event& each : log.events()) {
         if (const auto job = note_in<job_failure>(log, each))
-            return description_of(log, each, job->description) + exits_text(hosts, last_exits);
+            return description_of(log, each, job->description) +
+                   exits_text(log, name_of, each.id.value);
         if (const auto end = note_in<program_exit>(log, each); end && end->is_failure)
             return description_of(log, each, end->description) + " (before the set-up had ended)";
         if (const auto job = note_in<setup_start>(log, each)) running[each.node] = job->command;
         if (note_in<setup_done>(log, each) || note_in<task_done>(log, each) ||
             note_in<hooks_done>(log, each))
             running.erase(each.node);
-        if (const auto end = note_in<policy_exit>(log, each))
-            last_exits[each.node] = description_of(log, each, end->description);
     }
     std::string text = failure.explanation;
     for (const auto& [id, command] : running)
         text += "; `" + command + "` on " + host_name(hosts, id) + " had not ended";
-    return text + exits_text(hosts, last_exits);
+    return text + exits_text(log, name_of);
 }
 
 }  // namespace partita::detail

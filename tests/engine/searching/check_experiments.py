@@ -191,6 +191,14 @@ class FirstStart(ExperimentCase):
         text = self.text("explore", self.cluster(*lines, "first-start db: off"), "--trials=200")
         self.assertRegex(text, "not tried .* faults in the first start of db")
 
+    def test_a_restart_policy_does_not_hide_why_the_server_is_not_ready(self):
+        write("db.sh", "test -e id || echo 1 > id", "test -s id && exec sleep 1e6",
+              "echo no id >&2; exit 3")
+        self.cluster("node db: sh db.sh", "ready db: test -s id", "restart db: always")
+        file = write("a.schedule", "app processes cluster=a.cluster first-start=on",
+                     "kill db at create id #1 for 1s")
+        self.assertRegex(self.text("run", file, code=1), "not ready .* ends with: no id")
+
     def test_it_is_reported_after_another_failure(self):
         write("db.sh", "test -e id || echo 1 > id", "test -s id || exit 3",
               "test -e late && exit 4", "sleep 3; touch late; exec sleep 1e6")
