@@ -66,8 +66,9 @@ def shares_of(bugs: list[Bug], results: Results) -> dict[str, dict[str, Share]]:
 
 
 def median_trials(bugs: list[Bug], results: Results) -> int:
-    """A miss counts with the trials that it has run, so this is a lower bound."""
-    return statistics.median_high(each.trials for bug in bugs for each in results[bug.name])
+    """A miss counts with the trials that it has run, so this is a lower bound. 0 without bugs."""
+    trials = [each.trials for bug in bugs for each in results[bug.name]]
+    return statistics.median_high(trials or [0])
 
 
 def gained(bugs: list[Bug], results: Results, other: Results) -> list[str]:
