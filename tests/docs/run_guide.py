@@ -16,8 +16,9 @@ the line breaks that they move. An id that a command prints replaces the page's 
 commands.
 The pages on actors and histories must agree exactly on any system, with their pictures.
 
-The others are written on Debian 12. Other versions of Python, Go or Git need other faults, so on
-another system only the exit codes and the lines with a verdict must agree.
+The others are written on Debian 12, and on another system only the exit codes and the lines with a
+verdict must agree. The same holds everywhere for a random search of programs, whose course depends
+on the processor and on each library, and for all later commands that may show what it has found.
 """
 
 import os
@@ -36,15 +37,13 @@ PROGRESS = re.compile(
 COMMAND = re.compile(r"^\$ ((?:.*\\\n)*.*)\n", re.MULTILINE)
 ID = re.compile(r" (?:why|replay) ([0-9a-f]{4,64})\b")
 NUMBER = re.compile(r"\b(?:0x)?[0-9a-f]{4,}\b|\d[\d,.]*(?:\s+(?:ms|s|min)\b)?")
-# A static C library selects its code by the processor, which changes the faults that are drawn.
-PAGE_WITH_STATIC_PROGRAMS = "docs/guide/compose.md"
+PROGRAM_SEARCH = re.compile(
+    r"partita (test|maelstrom|explore\b.*(\.cluster|\.json|\.ya?ml| -- ))", re.DOTALL)
+WITHOUT_CORPUS = re.compile(r"partita (check|crash-test|doctor|exhaust|run) (?!partita\.db)")
 # These run no program under test.
 EXACT_PAGES = ("docs/actors/*.md", "docs/tutorial/README.md", "docs/common/campaigns.md",
                "docs/common/checking.md", "docs/common/schedules.md")
 PLOTS = pathlib.Path(__file__).resolve().parents[2] / "docs/plots"
-EFFECTS = re.compile(r"^effects .*(?:\n {11}.*)*", re.MULTILINE)
-# On that page, a fault that outlasts the tests is drawn only on some processors.
-RARE_MESSAGE = "           message: e2e did not end\n"
 VERDICT = re.compile(r"^(?:verdict|property|kind|flaky|fixed):.*", re.MULTILINE)
 
 
@@ -61,13 +60,11 @@ def is_exact(path):
     return any(path.match(it) for it in EXACT_PAGES)
 
 
-def comparable(output, path):
+def comparable(output, path, follows_seed):
     if is_exact(path):
         return output
-    if not is_reference_system():
+    if follows_seed or not is_reference_system():
         output = "\n".join(VERDICT.findall(output))
-    if path.match(PAGE_WITH_STATIC_PROGRAMS):
-        output = EFFECTS.sub("effects", output).replace(RARE_MESSAGE, "")
     # A count decides whether its noun has a plural.
     return re.sub(r"s\b", "", NUMBER.sub("0", output)).split()
 
@@ -100,6 +97,7 @@ class Page:
     def __init__(self, path, folder, environment, writes):
         self.path, self.folder, self.environment, self.writes = path, folder, environment, writes
         self.ids = {}  # from those of the page to those of this run
+        self.has_searched_programs = False
 
     def with_ids(self, text):
         return re.sub(r"\b[0-9a-f]{4,64}\b", lambda it: self.ids.get(it[0], it[0]), text)
@@ -113,7 +111,10 @@ class Page:
         wanted = int(command.rpartition("# exit ")[2]) if "# exit " in command else 0
         if done.returncode != wanted:
             raise Disagreement(f"$ {command}\nexit {done.returncode}\n{output}")
-        if not self.writes and comparable(output, self.path) != comparable(expected, self.path):
+        self.has_searched_programs |= bool(PROGRAM_SEARCH.search(command))
+        follows_seed = self.has_searched_programs and not WITHOUT_CORPUS.match(command)
+        if not self.writes and (comparable(output, self.path, follows_seed)
+                                != comparable(expected, self.path, follows_seed)):
             raise Disagreement(f"$ {command}\nexpected:\n{expected}but it prints:\n{output}"
                                "If that is right, run tools/guide.")
         self.ids.update(zip(ID.findall(expected), ID.findall(output)))
