@@ -102,6 +102,13 @@ void running_node::live_on(std::uint64_t incarnation) {
     if (self.delivery) self.delivery->live_on(incarnation);
 }
 
+void running_node::lose(const envelope& message, std::string_view reason) {
+    live(*this).drop(message, reason);
+    const auto& report = live(*this).options.on_loss;
+    if (report) report(reason, std::string(message.type->name), 1);
+}
+std::uint64_t running_node::mailbox_bytes() const { return 0; }
+
 void running_node::stop() { live(*this).stopping = true; }
 void running_node::crash() {
     detail::live_node& self = live(*this);

@@ -122,7 +122,7 @@ lane_table::passage lane_table::send(const envelope& message, const link& route,
     const std::uint64_t bytes = message.payload.size() + link_model::frame_overhead_bytes;
     lane& target = lanes_[key_of(route, message.channel, message.partition_key)];
     const auto admission =
-        target.gate.offer(options, update(target, route.incarnation, now), bytes, now);
+        target.gate.offer(options, update(target, route.incarnation, now), message, bytes, now);
     if (admission == queue_gate::answer::is_full) return {.refusal = queue_gate::full};
     if (admission == queue_gate::answer::replaces) withdraw_last(target);
     if (options.monotonic) target.timing_before_last = target.timing;
@@ -141,10 +141,11 @@ lane_table::passage lane_table::send(const envelope& message, const link& route,
     return {.arrives = target.timing.last_arrival, .number = number};
 }
 
-bool lane_table::congested(const link& route, const channel& traffic, std::uint64_t partition_key,
-                           time_point now) {
+queue_fill lane_table::fill_of(const link& route, const channel& traffic,
+                               std::uint64_t partition_key, time_point now) {
     const auto match = lanes_.find(key_of(route, traffic, partition_key));
-    return match != lanes_.end() && update(match->second, route.incarnation, now).congested();
+    if (match == lanes_.end()) return {.most = model_.queue_bytes_max};
+    return update(match->second, route.incarnation, now);
 }
 
 void lane_table::forget(std::uint32_t sender, time_point now) {

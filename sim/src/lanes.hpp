@@ -71,8 +71,8 @@ class lane_table {
     };
     /// Queues the message. A delay also holds later messages, unless they may overtake.
     [[nodiscard]] passage send(const envelope&, const link&, const link_delay&, time_point now);
-    [[nodiscard]] bool congested(const link&, const channel&, std::uint64_t partition_key,
-                                 time_point now);
+    [[nodiscard]] queue_fill fill_of(const link&, const channel&, std::uint64_t partition_key,
+                                     time_point now);
     /// Drops the unsent messages of a crashed node.
     void forget(std::uint32_t sender, time_point now);
     /// Returns why the message was never sent, or an empty string if it was.

@@ -9,7 +9,7 @@ namespace partita {
 using detail::any_incarnation;
 using detail::pending_kind;
 
-/// A per-node transport, so that congested() knows the sender.
+/// A per-node transport, so that fill_of() knows the sender.
 class world::network::node_transport final : public transport_port {
    public:
     node_transport(network& owner, std::uint32_t index) : network_(owner), index_(index) {}
@@ -19,9 +19,9 @@ class world::network::node_transport final : public transport_port {
     std::uint64_t next_ordinal(const envelope& message) override {
         return network_.next_ordinal(message);
     }
-    bool congested(node_id target, const channel& traffic,
-                   std::uint64_t partition_key) const override {
-        return network_.is_congested(index_, target, traffic, partition_key);
+    queue_fill fill_of(node_id target, const channel& traffic,
+                       std::uint64_t partition_key) const override {
+        return network_.fill_between(index_, target, traffic, partition_key);
     }
 
    private:
@@ -52,6 +52,12 @@ void world::network::drop(const envelope& message, std::string_view reason) {
                    message.cause, reason});
 }
 
+void world::network::refuse(const envelope& message, std::string_view reason) {
+    running_node* const sender = world_.find(message.link_from);
+    if (sender == nullptr) return drop(message, reason);
+    sender->lose(message, reason);
+}
+
 void world::network::send(envelope_ptr message, const passage_options& passage) {
     const auto index = world_.find_index(message->link_to);
     if (!index) [[unlikely]]  // a corrupted name, or a node not yet added
@@ -60,7 +66,7 @@ void world::network::send(envelope_ptr message, const passage_options& passage) 
     // If `fate` is set, it also determines connectivity.
     if (needs_connections && !message->is_letter && !options_.fate &&
         !connections.table().up(world_.host_index(message->link_from), target)) [[unlikely]]
-        return drop(*message, "not connected");
+        return refuse(*message, "not connected");
     if (!needs_connections && connections.table().is_any_missing()) [[unlikely]]
         connections.reconnect(world_.host_index(message->link_from), target);
     if (options_.fate && applies_fate(message)) [[unlikely]]
@@ -118,16 +124,17 @@ void world::network::send_in_lane(envelope_ptr&& message, const passage_options&
                                     passage.overtakable};
     const std::uint64_t incarnation = hosts_[target].incarnation;
     const auto transit = lanes_->send(*message, {sender, target, incarnation}, timing, world_.now_);
-    if (!transit.refusal.empty()) return drop(*message, transit.refusal);
+    if (!transit.refusal.empty()) return refuse(*message, transit.refusal);
     world_.push(transit.arrives, {pending_kind::lane_delivery, target, incarnation, transit.number,
                                   std::move(message)});
 }
 
-bool world::network::is_congested(std::uint32_t from, node_id to, const channel& traffic,
-                                  std::uint64_t partition_key) {
+queue_fill world::network::fill_between(std::uint32_t from, node_id to, const channel& traffic,
+                                        std::uint64_t partition_key) {
     const auto index = world_.find_index(to);
-    return index && lanes_->congested({from, *index, hosts_[*index].incarnation}, traffic,
-                                      partition_key, world_.now_);
+    if (!index) return {};
+    return lanes_->fill_of({from, *index, hosts_[*index].incarnation}, traffic, partition_key,
+                           world_.now_);
 }
 
 std::uint64_t world::network::next_ordinal(const envelope& message) {

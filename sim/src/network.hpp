@@ -24,13 +24,15 @@ class world::network final : public transport_port {
     class node_transport;
 
     void drop(const envelope&, std::string_view reason);
+    /// Like drop(), for a loss that the sending node knows of.
+    void refuse(const envelope&, std::string_view reason);
     [[nodiscard]] bool applies_fate(envelope_ptr&);
     [[nodiscard]] time_point arrival_of(const envelope&, const passage_options&,
                                         std::uint32_t target);
     [[nodiscard]] duration travel_time(host& sender);
     void send_in_lane(envelope_ptr&&, const passage_options&, std::uint32_t target);
-    [[nodiscard]] bool is_congested(std::uint32_t from, node_id to, const channel&,
-                                    std::uint64_t partition_key);
+    [[nodiscard]] queue_fill fill_between(std::uint32_t from, node_id to, const channel&,
+                                          std::uint64_t partition_key);
 
     world& world_;
     const world_options& options_ = world_.options_;

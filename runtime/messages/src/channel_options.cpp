@@ -26,4 +26,15 @@ const channel_options& channel_table::find(std::uint64_t hash) const {
     return declared_[static_cast<std::size_t>(found - hashes_.begin())];
 }
 
+std::uint64_t queue_gate::subject_of(const envelope& message) {
+    const actor_id target = message.destination;
+    const bool is_of_runtime = !target.is_named() && target.ordinal() == 0;
+    if (message.delivery || message.correlation != 0 || is_of_runtime) return 0;
+    std::uint64_t digest = message.type->hash;
+    for (const std::uint64_t part : {message.source.node.bits(), message.source.local,
+                                     target.node.bits(), target.local, message.partition_key})
+        digest = mix_bits(digest ^ part);
+    return digest | 1;
+}
+
 }  // namespace partita

@@ -90,6 +90,7 @@ void node_thread::run(const std::function<void(node&)>& start) {
     options.delivery.message_bytes_max = static_cast<std::uint32_t>(
         std::min<std::size_t>(options.delivery.message_bytes_max,
                               group_.options.limits.frame_bytes_max - frame_front_bytes()));
+    options.limits = group_.options.queues.within(group_.options.limits.queue_bytes_max);
     options.channels = group_.channels;
     options.thread = number_;
     const ports outside{.clock = this,
@@ -390,11 +391,12 @@ void node_thread::send_now(envelope_ptr message) {
     link->send(std::move(message), lane);
 }
 
-bool node_thread::congested(node_id peer, const channel& route, std::uint64_t partition_key) const {
+queue_fill node_thread::fill_of(node_id peer, const channel& route,
+                                std::uint64_t partition_key) const {
     const peer_link* const link = outbound_.link_to(peer);
     const std::uint32_t lane = lane_for(route, partition_key);
-    return link != nullptr && thread_of_lane(route, lane) == number_ &&
-           link->congested(route, lane);
+    if (link == nullptr || thread_of_lane(route, lane) != number_) return {};
+    return link->fill_of(route, lane);
 }
 
 void node_thread::drop(const envelope& message, std::string_view reason) {

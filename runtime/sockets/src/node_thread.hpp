@@ -109,8 +109,8 @@ class node_thread final : private clock_port,
     // transport_port
     void send(envelope_ptr, const passage_options&) override;
     std::uint64_t next_ordinal(const envelope&) override;
-    [[nodiscard]] bool congested(node_id peer, const channel&,
-                                 std::uint64_t partition_key) const override;
+    [[nodiscard]] queue_fill fill_of(node_id peer, const channel&,
+                                     std::uint64_t partition_key) const override;
     // random_port, task_port
     std::uint64_t seed_of(std::string_view stream) override;
     void post(envelope_ptr) override;

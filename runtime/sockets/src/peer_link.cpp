@@ -39,7 +39,7 @@ class peer_link::outgoing_lane final : public connection::owner {
 
     void send(envelope_ptr message) {
         const time_point now = options_.monotonic ? thread_.clock() : time_point{};
-        const auto answer = gate_.offer(options_, fill(), message->payload.size(), now);
+        const auto answer = gate_.offer(options_, fill(), *message, message->payload.size(), now);
         if (answer == queue_gate::answer::is_full) return thread_.drop(*message, queue_gate::full);
         drop_newest(queue_gate::obsolete);
         if (answer == queue_gate::answer::replaces) {
@@ -361,9 +361,9 @@ void peer_link::send(envelope_ptr message, std::uint32_t index) {
     lane.send(std::move(message));
 }
 
-bool peer_link::congested(const channel& route, std::uint32_t index) const {
+queue_fill peer_link::fill_of(const channel& route, std::uint32_t index) const {
     const auto it = lanes_.find({route.hash, index});
-    return it != lanes_.end() && it->second->fill().congested();
+    return it != lanes_.end() ? it->second->fill() : queue_fill{};
 }
 
 bool peer_link::is_connected() const {

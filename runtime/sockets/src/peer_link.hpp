@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 
+#include <partita/runtime/channel_options.hpp>
 #include <partita/runtime/envelope.hpp>
 #include <partita/runtime/overlay.hpp>
 
@@ -24,7 +25,7 @@ class peer_link {
 
     void close();
     void send(envelope_ptr, std::uint32_t lane);
-    [[nodiscard]] bool congested(const channel&, std::uint32_t lane) const;
+    [[nodiscard]] queue_fill fill_of(const channel&, std::uint32_t lane) const;
     /// Whether any lane is connected.
     [[nodiscard]] bool is_connected() const;
 

@@ -178,7 +178,7 @@ void fiber_cell::wait_while_congested(detail::live_node& home, actor_id target,
     const auto hop = home.overlay->next_hop(target.node);
     if (!hop) return;
     const std::uint64_t partition_key = options.partition_key.value_or(id.local);
-    while (alive && home.ports.transport->congested(*hop, options.channel, partition_key)) {
+    while (alive && home.ports.transport->fill_of(*hop, options.channel, partition_key).congested()) {
         wait_for(home, backpressure_pause);
     }
 }

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include <partita/runtime/channel_options.hpp>
 #include <partita/runtime/envelope.hpp>
 #include <partita/runtime/ids.hpp>
 #include <partita/runtime/peer.hpp>
@@ -39,19 +40,20 @@ struct passage_options {
 };
 
 /// Sends envelopes over their link. May lose or delay them, but never duplicates or invents any.
-/// Preserves order per (source node, channel, partition key).
+/// Preserves order per (source node, channel, partition key). Passes each message that it refuses
+/// or discards to running_node::lose, unless a newer one has replaced it.
 class transport_port {
    public:
     virtual ~transport_port() = default;
     virtual void send(envelope_ptr, const passage_options&) = 0;
     /// Numbers a message within its (source, destination, channel, type), from 1.
     [[nodiscard]] virtual std::uint64_t next_ordinal(const envelope&) = 0;
-    /// Whether the connection's queue is so full that senders that can block should do so.
-    [[nodiscard]] virtual bool congested(node_id peer, const channel&,
-                                         std::uint64_t partition_key) const {
+    /// How full the queue of that connection is.
+    [[nodiscard]] virtual queue_fill fill_of(node_id peer, const channel&,
+                                             std::uint64_t partition_key) const {
         (void)peer;
         (void)partition_key;
-        return false;
+        return {};
     }
 };
 

@@ -11,6 +11,7 @@
 #include <partita/runtime/describe.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/runtime/peer.hpp>
+#include <partita/runtime/queue_limits.hpp>
 
 namespace partita {
 
@@ -21,7 +22,9 @@ struct ports;
 struct node_options {
     /// Starts at 1 and increases with each restart.
     std::uint64_t incarnation = 1;
-    std::size_t mailbox_max = 1'000'000;  ///< envelopes that may wait in one mailbox
+    queue_limits limits;
+    /// A bound of a trial: more envelopes in one mailbox make it inconclusive.
+    std::size_t mailbox_max = SIZE_MAX;
     std::uint8_t relays_max = 5;          ///< how often a message to others may be relayed
     std::shared_ptr<const channel_table> channels;  ///< null: none declared
     /// A node may run on several threads, each with a node object of its own; 0 to 127.
@@ -34,6 +37,10 @@ struct node_options {
     /// Gets a line for each message that an actor cannot decode. If it is null, as in a trial, a
     /// message with another layout is a failure.
     std::function<void(const std::string&)> log{};
+    /// Called when `count` messages are lost or evicted at a limit. `subject` names them, as in
+    /// "put from n1 to n2". The reasons are a small set of constants.
+    std::function<void(std::string_view reason, const std::string& subject, std::uint64_t count)>
+        on_loss{};
 };
 
 /// A change of a peer or connection, reported by a transport.
@@ -90,6 +97,11 @@ class running_node : public node {
     void deliver_local(envelope_ptr);
     /// From the clock: a timer of an actor, or a message that a receive hook held back.
     void deliver_timer(envelope_ptr);
+    /// From the transport: the message will not be sent, or not reach its thread. Records the drop,
+    /// calls node_options::on_loss and notifies the sender. May be called inside send().
+    void lose(const envelope&, std::string_view reason);
+    /// The weight of the messages in the mailboxes of this thread's fibers.
+    [[nodiscard]] std::uint64_t mailbox_bytes() const;
     /// From the transport: the peer is connected on all declared channels, at either side's
     /// request. `role` is as advertised. `address` is the one passed to connect() if the peer was
     /// dialled, otherwise as advertised.

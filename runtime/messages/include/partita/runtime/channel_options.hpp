@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include <partita/runtime/envelope.hpp>
 #include <partita/runtime/ids.hpp>
 
 namespace partita {
@@ -14,8 +15,9 @@ namespace partita {
 struct channel_options {
     std::string name;               ///< empty: the default channel
     std::uint32_t parallelism = 1;  ///< connections to each peer, 1 to 64
-    /// For state that a newer message makes obsolete: a queued message is replaced by the next one,
-    /// unless it has waited longer than `send_window`. The newest is always sent.
+    /// For state that a newer message makes obsolete: the last queued message is replaced by the
+    /// next one, if they have the same sender, destination and type, unless it has waited longer
+    /// than `send_window`. The newest is always sent. Reliable messages are never replaced.
     bool monotonic = false;
     duration send_window = std::chrono::seconds(1);
     int compression = 0;    ///< zstd level, 1 to 19; 0 = none
@@ -76,23 +78,29 @@ class queue_gate {
         replaces,  ///< replaces the last queued message; see channel_options
         is_full,   ///< dropped
     };
-    /// Decides on a message of size `bytes`. An empty queue accepts any size.
-    [[nodiscard]] constexpr answer offer(const channel_options& options, const queue_fill& fill,
-                                         std::uint64_t bytes, time_point now) {
+    /// Decides on a message that takes `bytes` of the queue. An empty queue accepts any size.
+    [[nodiscard]] answer offer(const channel_options& options, const queue_fill& fill,
+                               const envelope& message, std::uint64_t bytes, time_point now) {
+        const std::uint64_t subject = options.monotonic ? subject_of(message) : 0;
         if (fill.waiting != 0) {
-            if (options.monotonic && now - last_sent_ < options.send_window)
+            if (subject != 0 && subject == last_subject_ && now - last_sent_ < options.send_window)
                 return answer::replaces;
-            if (fill.waiting > fill.most || bytes > fill.most - fill.waiting)
-                return answer::is_full;
+            const bool fits = fill.waiting <= fill.most && bytes <= fill.most - fill.waiting;
+            if (!fits && !(message.is_paced && message.relays == 0)) return answer::is_full;
         }
         last_sent_ = now;
+        last_subject_ = subject;
         return answer::takes;
     }
+    /// Equal for messages that make each other obsolete on a monotonic channel; 0 if none does.
+    [[nodiscard]] static std::uint64_t subject_of(const envelope&);
     static constexpr std::string_view full = "send queue full";
     static constexpr std::string_view obsolete = "monotonic channel: a newer one took its place";
 
    private:
-    time_point last_sent_{};  // only meaningful while the queue is not empty
+    // Only meaningful while the queue is not empty.
+    time_point last_sent_{};
+    std::uint64_t last_subject_ = 0;
 };
 
 }  // namespace partita

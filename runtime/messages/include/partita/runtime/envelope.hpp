@@ -46,6 +46,9 @@ struct envelope {
     bool is_letter = false;
     /// A duplicate injected by a fault. Has the original's ordinal.
     bool is_copy = false;
+    /// Flow control bounds the number of such messages, so neither a mailbox nor a queue of the
+    /// node that sends it may refuse it.
+    bool is_paced = false;
     timer_id timer;  ///< when is_timer
     event_id cause;  ///< the trace event that sent it
     /// Metadata for reliable and causal delivery; null if neither applies.
@@ -67,7 +70,7 @@ struct envelope {
         ordinal = correlation = partition_key = 0;
         link_from = link_to = {};
         relays = 0;
-        is_reply = is_timer = is_letter = is_copy = false;
+        is_reply = is_timer = is_letter = is_copy = is_paced = false;
         timer = {};
         cause = {};
         delivery.reset();

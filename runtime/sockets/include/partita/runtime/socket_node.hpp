@@ -15,6 +15,7 @@
 #include <partita/runtime/node.hpp>
 #include <partita/runtime/overlay.hpp>
 #include <partita/runtime/ports.hpp>
+#include <partita/runtime/queue_limits.hpp>
 #include <partita/runtime/security.hpp>
 
 namespace partita {
@@ -70,6 +71,7 @@ struct socket_node_options {
     duration busy_poll = std::chrono::microseconds(50);
     security_options security;
     socket_limits limits;
+    queue_limits queues;  ///< reduced to queue_limits::within(limits.queue_bytes_max)
     socket_timing timing;
     delivery_options delivery;
     /// Directory for storage_port; empty: in memory only.
