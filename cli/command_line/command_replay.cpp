@@ -2,6 +2,7 @@
 
 #include <cli/options/reproduction.hpp>
 #include <cli/options/trial_options.hpp>
+#include <cli/recordings/incident_replay.hpp>
 #include <cli/recordings/recording_replay.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/replay_text.hpp>
@@ -22,6 +23,7 @@ namespace {
 
 struct replay_arguments {
     std::string target;
+    std::vector<std::string> more;
     worker_options workers;
     std::string corpus;
     debug_options debug;
@@ -138,17 +140,22 @@ traced_replay replay_isolated(const session& invocation, const stored_schedule& 
 
 int replay_one(const session& invocation, const replay_arguments& args) {
     const isolation_options isolation = isolation_of(args.workers);
-    if (const auto text = recording_in(args.target)) {
+    const std::vector<std::string> tapes = node_recordings_in(args.target, args.more);
+    const auto text = tapes.empty() ? recording_in(args.target) : std::nullopt;
+    if (text || !tapes.empty()) {
         if (args.log_stderr) throw failure("--log-stderr: expected a schedule, not a recording");
         if (args.debug.runs_here())
             throw failure("--here, --until: expected a schedule, not a recording");
         if (args.html) {
-            write_page(*args.html,
-                       diagnose(recorded_subject(invocation, *text, args.target, isolation).first));
+            auto [subject, code] = text
+                                       ? recorded_subject(invocation, *text, args.target, isolation)
+                                       : incident_subject(invocation, tapes, isolation);
+            write_page(*args.html, diagnose(std::move(subject)));
         }
-        return replay_recording(
-            invocation, *text, args.target,
-            {isolation.watchdog, args.debug.trace, args.json, args.debug.no_color});
+        const recording_replay_options options{isolation.watchdog, args.debug.trace, args.json,
+                                               args.debug.no_color};
+        return text ? replay_recording(invocation, *text, args.target, options)
+                    : replay_incident(invocation, tapes, options);
     }
     stored_schedule input = find_schedule(args.target, args.corpus);
     if (args.log_stderr) log_programs(invocation, input);
@@ -196,9 +203,10 @@ void add_replay(declaration& parser, session& invocation) {
     auto& args = command.runs<replay_arguments>(invocation, replay_one);
     command.path({"ID|FILE", "",
                   "First digits of a counterexample's id, a schedule file, a cluster file, or a "
-                  "recording (see cluster)",
+                  "recording (see node and cluster)",
                   true},
                  args.target);
+    command.words({"MORE", "", "The recordings of further nodes (see node)"}, args.more);
     declare(command, args.workers, true);
     declare_corpus(command, args.corpus);
     declare(command, args.debug);

@@ -2,6 +2,7 @@
 #include <iostream>
 
 #include <cli/options/trial_options.hpp>
+#include <cli/recordings/incident_replay.hpp>
 #include <cli/recordings/recording_replay.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/replay_text.hpp>
@@ -18,6 +19,7 @@ namespace {
 
 struct why_arguments {
     std::string target;
+    std::vector<std::string> more;
     std::optional<std::string> html;
     std::string format = "text";
     std::uint64_t connection = 0;
@@ -33,9 +35,12 @@ int explain(const session& invocation, const why_arguments& args) {
     const isolation_options isolation = isolation_of(args.workers);
     why_subject trial;
     int code = exit_code::holds;
-    if (const auto text = recording_in(args.target)) {
+    const std::vector<std::string> tapes = node_recordings_in(args.target, args.more);
+    const auto text = tapes.empty() ? recording_in(args.target) : std::nullopt;
+    if (text || !tapes.empty()) {
         if (args.log_stderr) throw failure("--log-stderr: expected a schedule, not a recording");
-        std::tie(trial, code) = recorded_subject(invocation, *text, args.target, isolation);
+        std::tie(trial, code) = text ? recorded_subject(invocation, *text, args.target, isolation)
+                                     : incident_subject(invocation, tapes, isolation);
     } else {
         stored_schedule input = find_schedule(args.target, args.corpus);
         if (args.log_stderr) log_programs(invocation, input);
@@ -65,6 +70,7 @@ void add_why(declaration& parser, session& invocation) {
     command.path(
         {"ID|FILE", "", "A counterexample, schedule file, cluster file or recording", true},
         args.target);
+    command.words({"MORE", "", "The recordings of further nodes (see node)"}, args.more);
     declare_html(command, args.html);
     std::vector<std::string> formats;
     for (const why_format& each : why_formats()) formats.emplace_back(each.name);

@@ -23,7 +23,7 @@ constexpr std::array command_groups{
     help_group{"Commands to find bugs", "explore exhaust test crash-test maelstrom check run"},
     help_group{"Commands to understand a failure", "why logs replay trace debug shrink"},
     help_group{"Commands for regression tests and CI", "corpus regress bisect campaign"},
-    help_group{"Commands for real nodes", "node ask members switch cluster"},
+    help_group{"Commands for real nodes", "node ask members switch retire cluster"},
     help_group{"Commands for studies", "zoo tables overlay"}};
 
 constexpr std::array option_groups{

@@ -1,7 +1,7 @@
 partita_add_library(
     commands INTERNAL COLD PRECOMPILED trials
     PUBLIC partita::command_line
-    PRIVATE partita::campaign partita::cluster partita::nodes partita::why)
+    PRIVATE partita::campaign partita::cluster partita::monitoring partita::nodes partita::why)
 
 # What `partita new` writes.
 function(partita_embed_project variable directory)

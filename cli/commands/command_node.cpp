@@ -4,42 +4,40 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <cerrno>
 #include <chrono>
 #include <climits>
 #include <cstdio>
+#include <functional>
+#include <future>
 #include <memory>
 #include <mutex>
 #include <optional>
 #include <thread>
+#include <vector>
 
-#include <partita/runtime/address.hpp>
-#include <partita/runtime/overlay_change.hpp>
+#include <partita/runtime/running_node.hpp>
 #include <partita/runtime/socket_node.hpp>
 
+#include <cli/monitoring/node_metrics.hpp>
+#include <cli/nodes/hosted_application.hpp>
 #include <cli/nodes/security_arguments.hpp>
 #include <cli/options/trial_options.hpp>
+#include <cli/recordings/node_recorder.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
 #include <engine/replaying/files.hpp>
 #include <partita/text/hash.hpp>
-#include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
-#include <partita/trials/deployment.hpp>
-#include <partita/trials/founding.hpp>
-
-#include <cli/nodes/asking.hpp>
-#include <cli/nodes/node_watch.hpp>
 #include "commands.hpp"
 
 namespace partita::cli {
 namespace {
 
 struct node_arguments {
-    std::string application;
+    node_setup setup;
     socket_node_options node;  ///< options_in() adds what no single flag sets
-    std::string overlay = "full-mesh";
-    std::vector<std::string> contacts;
     std::optional<std::string> discovery;
     security_arguments security;
     std::vector<std::string> parallelism;
@@ -47,13 +45,12 @@ struct node_arguments {
     std::optional<std::string> metrics;
     std::optional<std::chrono::nanoseconds> health;
     duration drain = 5s;
-    std::optional<std::uint64_t> first;
-    std::vector<std::string> parameters;
+    std::optional<std::string> record;
+    std::uint64_t record_bytes_max = 64 << 20;
 };
 
 // ---- options -----------------------------------------------------------------------------------
 
-/// Changes how many connections a channel has, declared or not.
 void take_parallelism(const std::string& text, std::vector<channel_options>& channels) {
     const std::size_t sign = text.find('=');
     const auto count =
@@ -61,49 +58,17 @@ void take_parallelism(const std::string& text, std::vector<channel_options>& cha
     if (!count) {
         throw failure("--parallelism " + text + ": expected CHANNEL=N, N a number from 1 to 64");
     }
-    const std::string name = text.substr(0, sign);
-    auto it = std::ranges::find(channels, name, &channel_options::name);
-    if (it == channels.end()) it = channels.emplace(it);
-    it->name = name;
-    it->parallelism = *count;
-}
-
-using parameter_values = std::map<std::string, std::string>;
-
-parameter_values values_in(const std::vector<std::string>& parameters) {
-    parameter_values values;
-    for (const std::string& each : parameters) {
-        const std::size_t sign = each.find('=');
-        if (sign == 0 || sign == std::string::npos) {
-            throw failure("'" + each + "': expected PARAM=VALUE");
-        }
-        values[each.substr(0, sign)] = each.substr(sign + 1);
-    }
-    return values;
-}
-
-overlay_options overlay_in(const application& application, const node_arguments& args) {
-    overlay_options options = value_or_throw(parse_overlay(args.overlay, application.overlays));
-    if (row_of(options).takes_all) {
-        throw failure("--overlay " + args.overlay +
-                      ": expected an overlay that can be joined; this one needs all member names");
-    }
-    for (const std::string& each : args.contacts) {
-        if (const auto read = parse_address(each); !read) throw failure("--join: " + read.error());
-        options.contacts.push_back(contact_at(each));
-    }
-    const peer_spec self{node_id(args.node.name), args.node.name, {}, {}};
-    if (args.first && !make_overlay(options, self, 1)->knows_all())
-        throw failure("--first: expected an overlay with full membership, such as full-mesh");
-    return options;
+    set_parallelism(channels, text.substr(0, sign), *count);
 }
 
 socket_node_options options_in(const application& application, const node_arguments& args,
-                               const overlay_options& overlay) {
+                               const hosted_application& host) {
+    const overlay_options& overlay = host.overlay();
     socket_node_options options = args.node;
+    options.name = args.setup.name;
     options.channels = application.channels;
     options.cluster = args.security.cluster;
-    if (!args.contacts.empty()) options.towards = args.contacts.front();
+    if (!args.setup.contacts.empty()) options.towards = args.setup.contacts.front();
     options.role = role_text(overlay);
     for (const std::string& each : args.parallelism) take_parallelism(each, options.channels);
     options.overlay_with = [overlay](const peer_spec& self, std::uint64_t incarnation) {
@@ -112,105 +77,6 @@ socket_node_options options_in(const application& application, const node_argume
     options.security = args.security.read();
     return options;
 }
-
-// ---- logging and startup -----------------------------------------------------------------------
-
-/// Logs connection and membership changes to standard error.
-class membership_logger {
-   public:
-    using accepts = messages<node_up, node_down, member_joined, member_left>;
-    explicit membership_logger(node& here) : here_(&here) {}
-    void on_start(context& self) { self.monitor_nodes(); }
-    void on_message(context& self, const node_up& event) { log(self, event.node.name() + " up"); }
-    void on_message(context& self, const node_down& event) {
-        log(self, event.node.name() + " down: " + event.reason);
-    }
-    void on_message(context& self, const member_joined& event) {
-        log(self, event.node.name() + (knows_all() ? " joined" : " added as a neighbour"));
-    }
-    void on_message(context& self, const member_left& event) {
-        log(self, event.node.name() + (knows_all() ? " left" : " removed as a neighbour"));
-    }
-
-   private:
-    /// With partial views, the events concern neighbours, not membership.
-    [[nodiscard]] bool knows_all() const { return here_->overlay().knows_all(); }
-    static void log(const context& self, const std::string& message) {
-        complain(self.self().node.name() + ": " + message);
-    }
-
-    node* here_;
-};
-
-/// Starts the application, immediately or once its first nodes are known.
-class starter {
-   public:
-    starter(const application& app, const node_arguments& args)
-        : app_(app), first_(args.first), values_(values_in(args.parameters)) {
-        if (!first_) {
-            const settings parameters = value_or_throw(deployed_settings_of(app, values_));
-            set_status({parameters, naming_problem(args.node.name, parameters)});
-            return;
-        }
-        const std::string flag = "--first " + std::to_string(*first_) + ": ";
-        if (values_.contains("nodes")) throw failure(flag + "cannot be combined with nodes=NAMES");
-        parameter_values counted = values_;
-        counted["nodes"] = std::to_string(*first_);
-        set_status({value_or_throw(deployed_settings_of(app, counted)),
-                    app.name + " waits until the first " + counted["nodes"] +
-                        " nodes are connected (--join, --discover)"});
-    }
-
-    [[nodiscard]] std::shared_ptr<const application_status> status() {
-        const std::lock_guard guard(mutex_);
-        return status_;
-    }
-
-    void start(node& here) {
-        if (!app_.start) return;
-        const std::string name = here.id().name();
-        if (!first_ && !status()->obstacle.empty()) complain(name + ": " + status()->obstacle);
-        if (!first_) return app_.start(here, status()->parameters);
-        here.spawn<founder>(
-            "partita.founder",
-            founding_options{
-                *first_,
-                [this, &here, name](const std::vector<std::string>& names) {
-                    complain(name + ": the first nodes are " + joined(names));
-                    parameter_values values = values_;
-                    values["nodes"] = joined(names, ",");
-                    set_status({value_or_throw(deployed_settings_of(app_, values)), ""});
-                    app_.start(here, status()->parameters);
-                },
-                [name](const std::string& reason) { complain(name + ": " + reason); }});
-    }
-
-   private:
-    void set_status(application_status status) {
-        const std::lock_guard guard(mutex_);
-        status_ = std::make_shared<const application_status>(std::move(status));
-    }
-    /// Without names, the application uses n1 to nN.
-    [[nodiscard]] std::string naming_problem(const std::string& name,
-                                             const settings& parameters) const {
-        const bool follows_overlay =
-            std::ranges::count(app_.parameters, "members", &parameter::name) != 0 &&
-            parameters.is("members", "overlay");
-        const std::vector<node_id> nodes = nodes_of(parameters);
-        if (follows_overlay || !parse_number(parameters.value("nodes")) ||
-            std::ranges::count(nodes, node_id(name)) != 0)
-            return {};
-        return app_.name + " waits for the nodes " + joined_names(nodes, &node_id::name) +
-               ", but this node is " + name + ": start each node with nodes=" + name +
-               ",... or with --first " + parameters.value("nodes");
-    }
-
-    const application& app_;
-    std::optional<std::uint64_t> first_;
-    parameter_values values_;
-    std::mutex mutex_;
-    std::shared_ptr<const application_status> status_;
-};
 
 // ---- lifecycle ---------------------------------------------------------------------------------
 
@@ -231,7 +97,7 @@ sigset_t end_signals() {
 }
 
 /// Waits for one of the signals, printing health lines if requested.
-void await_end(const sigset_t& signals, socket_node& here, node_watch& watch,
+void await_end(const sigset_t& signals, const metric_sources& sources,
                std::optional<duration> interval) {
     health_line health;
     const duration pause = interval.value_or(std::chrono::hours(24));
@@ -241,23 +107,106 @@ void await_end(const sigset_t& signals, socket_node& here, node_watch& watch,
     for (;;) {
         if (sigtimedwait(&signals, nullptr, &timeout) > 0) return;
         if (errno == EAGAIN && interval)
-            complain(here.self().name + ": " + health.next(here, watch, pause));
+            complain(sources.node.self().name + ": " + health.next(sources, pause));
     }
 }
 
-/// Refuses new commands, then waits for running commands and queued messages.
-void drain(socket_node& here, open_commands& open, duration time_max) {
-    const time_point deadline = steady_now() + time_max;
-    const auto wait_while = [deadline](const auto& holds) {
-        while (steady_now() < deadline && holds()) std::this_thread::sleep_for(10ms);
+/// Passes calls to the application, and to the recorder if there is one.
+class node_host {
+   public:
+    node_host(const application& app, const node_arguments& args)
+        : hosted(app, args.setup, complain), setup_(args.setup) {}
+
+    /// Makes a node with these options run the application.
+    void attach(socket_node_options& options, const node_arguments& args) {
+        options.serve = [this](node& here, const envelope& request, answer_function answer) {
+            if (recorder_) return recorder_->serve(hosted, here, request, std::move(answer));
+            hosted.serve(here, request, std::move(answer));
+        };
+        if (!args.record) return;
+        if (options.threads != 1) throw failure("--record: expected a node of one thread");
+        if (args.trace) check_distinct(*args.trace, *args.record);
+        recorder_.emplace(*args.record, args.record_bytes_max, [this](const std::string& line) {
+            is_recording = false;
+            complain(setup_.name + ": " + line);
+        });
+        is_recording = true;
+        options.replace_ports = [this](const peer_spec& self, const node_options& own, ports& all) {
+            recorder_->decorate(setup_, self, own, all);
+        };
+    }
+    void start(node& here) {
+        if (recorder_) return recorder_->start(hosted, here);
+        hosted.start(here);
+    }
+    void act(tape_input kind, const std::function<void()>& action) {
+        if (recorder_) return recorder_->act(kind, action);
+        action();
+    }
+    void finish() {
+        if (recorder_) recorder_->finish();
+    }
+
+    hosted_application hosted;
+    std::atomic<bool> is_recording = false;
+
+   private:
+    node_setup setup_;
+    std::optional<node_recorder> recorder_;
+};
+
+/// Returns false if `is_done` does not hold by the deadline.
+bool poll_until(time_point deadline, const std::function<bool()>& is_done) {
+    while (!is_done()) {
+        if (steady_now() >= deadline) return false;
+        std::this_thread::sleep_for(10ms);
+    }
+    return true;
+}
+
+/// Begins with the last thread, because the first one starts the actors of the others. Each thread
+/// has its share of the time before the next one begins, so one that blocks does not stop the rest.
+bool stop_actors(socket_node& here, node_host& host, std::size_t threads, time_point deadline) {
+    const auto done = std::make_shared<std::vector<std::atomic<bool>>>(threads);
+    for (std::size_t thread = threads; thread-- > 0;) {
+        here.post_to(thread, [&host, done, thread](node& local) {
+            host.act(tape_input::stop_in_order, [&] {
+                // Every node that runs is a running_node.
+                static_cast<running_node&>(local).stop_in_order([=] { (*done)[thread] = true; });
+            });
+        });
+        const duration share = (deadline - steady_now()) / static_cast<duration::rep>(thread + 1);
+        poll_until(steady_now() + share, [&] { return (*done)[thread].load(); });
+    }
+    return poll_until(deadline, [&] { return std::count(done->begin(), done->end(), false) == 0; });
+}
+
+/// Refuses new commands and waits for the running ones, stops the supervisors, and sends the queued
+/// messages. Logs each stage that runs out of time.
+void drain(socket_node& here, node_host& host, const node_arguments& args) {
+    const time_point start = steady_now();
+    const time_point deadline = start + args.drain;
+    const auto expect = [&](bool is_done, const std::string& stage) {
+        if (!is_done) complain(args.setup.name + ": --drain is too short for " + stage);
     };
-    open.close();
-    wait_while([&] { return open.count() != 0; });
+    const auto is_closed = std::make_shared<std::atomic<bool>>(false);
+    here.post([&host, is_closed](node&) {
+        host.act(tape_input::refuse_commands, [&host] { host.hosted.refuse_commands(); });
+        *is_closed = true;
+    });
+    // A command that waits for long must leave time for the supervisors.
+    poll_until(start + args.drain * 3 / 4,
+               [&] { return *is_closed && host.hosted.commands_running() == 0; });
+    expect(host.hosted.commands_running() == 0, "the running commands");
     // Clients that were just answered may have another command in flight. Give them a definite
     // refusal instead of an unknown outcome.
-    const time_point grace_end = steady_now() + 250ms;
-    wait_while([grace_end] { return steady_now() < grace_end; });
-    wait_while([&] { return here.count().queued_bytes != 0; });
+    const time_point grace_end = std::min(deadline, steady_now() + 250ms);
+    if (args.drain == duration{0}) return;
+    expect(stop_actors(here, host, args.node.threads, deadline), "the supervisors");
+    // A thread counts the messages of its last handler as queued when its turn ends.
+    std::this_thread::sleep_for(std::max<duration>(grace_end - steady_now(), 20ms));
+    expect(poll_until(deadline, [&] { return here.count().queued_bytes == 0; }),
+           "the queued messages");
 }
 
 /// Stops the node on a disk error, which kills actors, so that the operator notices.
@@ -290,7 +239,7 @@ std::string host_name() {
 /// Nodes that differ in any of these names never share their data.
 std::string usual_directory(const application& app, const node_arguments& args) {
     std::string path = "partita.data";
-    for (const std::string& each : {args.security.cluster, app.name, args.node.name}) {
+    for (const std::string& each : {args.security.cluster, app.name, args.setup.name}) {
         // A name may have any printable characters.
         const bool is_plain = each.find('/') == std::string::npos && !each.starts_with('.');
         path += "/" + (is_plain ? each : std::to_string(name_hash(each)));
@@ -298,56 +247,66 @@ std::string usual_directory(const application& app, const node_arguments& args) 
     return path;
 }
 
+/// Runs until a signal, and drains the node unless its disk has failed.
+void operate(socket_node& here, node_host& host, node_watch& watch, disk_alarm& disk,
+             const discovery_starter& discovery, const node_arguments& args) {
+    std::shared_ptr<void> agent = discovery ? discovery(here) : nullptr;
+    thread_monitor threads(here, watch, args.node.threads);
+    const metric_sources sources{here, watch, threads, host.is_recording};
+    std::optional<metrics_server> metrics;
+    if (args.metrics) metrics.emplace(*args.metrics, sources);
+    await_end(end_signals(), sources, args.health);
+    agent.reset();
+    if (disk.reason().empty()) drain(here, host, args);
+}
+
 int run_node(const session& invocation, node_arguments args) {
-    if (args.node.name.empty()) args.node.name = host_name();
-    const application app = *value_or_throw(find_application(invocation, args.application));
+    if (args.setup.name.empty()) args.setup.name = host_name();
+    const std::string& name = args.setup.name;
+    const application app = *value_or_throw(find_application(invocation, args.setup.application));
+    args.setup.application = app.name;
     if (args.node.storage_directory.empty())
         args.node.storage_directory = usual_directory(app, args);
-    starter launcher(app, args);
-    const overlay_options overlay = overlay_in(app, args);
-    open_commands open;
+    node_host host(app, args);
     disk_alarm disk;
-    socket_node_options options = options_in(app, args, overlay);
-    options.serve = command_service(app, open, [&launcher] { return launcher.status(); });
+    socket_node_options options = options_in(app, args, host.hosted);
     options.disk_failed = [&disk](const std::string& reason) { disk.raise(reason); };
     if (args.discovery && invocation.discovery == nullptr)
         throw failure("--discover: this program must link partita::cli, not partita::main");
     const discovery_starter discovery =
         args.discovery ? invocation.discovery(*args.discovery) : nullptr;
-    node_watch watch(args.trace.has_value(), args.metrics || args.health);
+    node_watch watch(args.node.threads, args.trace.has_value(), args.metrics || args.health);
     options.events = &watch;
     options.log = complain;
+    host.attach(options, args);
 
     raise_open_file_limit();
+    // Tools send SIGHUP after they have renewed certificates or rotated logs.
+    ::signal(SIGHUP, SIG_IGN);
     const sigset_t signals = end_signals();
     pthread_sigmask(SIG_BLOCK, &signals, nullptr);  // before there are threads
-    auto here = value_or_throw(socket_node::open(options, [&](node& local) {
-        know_overlays(local, app.overlays);
-        launcher.start(local);
-        local.spawn<membership_logger>("", local);
-        spawn_view_reporter(local);
-    }));
-    print(args.node.name + " listening on " + here->self().address + "\n");
+    auto here = value_or_throw(socket_node::open(options, [&](node& local) { host.start(local); }));
+    print(name + " listening on " + here->self().address + "\n");
     finish_output();
-    std::shared_ptr<void> agent = discovery ? discovery(*here) : nullptr;
-    std::optional<metrics_server> metrics;
-    if (args.metrics) metrics.emplace(*args.metrics, *here, watch);
-    await_end(signals, *here, watch, args.health);
-    agent.reset();
+    operate(*here, host, watch, disk, discovery, args);
     const bool is_disk_ok = disk.reason().empty();
-    if (is_disk_ok) drain(*here, open, args.drain);
-    metrics.reset();
-    here.reset();
+
+    // A thread cannot be cancelled, so only the end of the process ends one that blocks.
+    constexpr duration closing_max = 2s;
+    const auto closing = std::async(std::launch::async, [&here] { here.reset(); });
+    const bool has_ended = closing.wait_for(closing_max) == std::future_status::ready;
+    if (has_ended) host.finish();
+    if (!has_ended) complain(name + ": exiting while a handler or offloaded work is blocked");
     if (args.trace) write_file(*args.trace, watch.text());
-    if (!is_disk_ok)
-        throw failure(args.node.name + " stopped after a disk error: " + disk.reason());
+    if (!has_ended) ::_exit(is_disk_ok ? exit_code::holds : exit_code::bad_input);
+    if (!is_disk_ok) throw failure(name + " stopped after a disk error: " + disk.reason());
     return exit_code::holds;
 }
 
 void declare(declaration& parser, node_arguments& args) {
-    parser.word({"--app", "APP", "An application (see list)", true}, args.application);
+    parser.word({"--app", "APP", "An application (see list)", true}, args.setup.application);
     parser.word({"--name", "NAME", "Node name, such as n1 (default: the host name)"},
-                args.node.name);
+                args.setup.name);
     parser.word(
         {"--listen", "HOST:PORT", "Listen address; port 0 picks any (default: 127.0.0.1:0)"},
         args.node.listen);
@@ -358,8 +317,8 @@ void declare(declaration& parser, node_arguments& args) {
         {"--overlay", "KIND",
          "full-mesh (the default), client-server:server or :client, static, hyparview, cyclon, "
          "scamp, ..., with options: hyparview:active=4"},
-        args.overlay);
-    parser.words({"--join", "HOST:PORT", "A node to join; may be repeated"}, args.contacts);
+        args.setup.overlay);
+    parser.words({"--join", "HOST:PORT", "A node to join; may be repeated"}, args.setup.contacts);
     parser.word({"--discover", "SOURCE",
                  "Where to find nodes to join: list:HOST:PORT,..., dns:a:NAME:PORT, dns:srv:NAME, "
                  "kubernetes:LABELS:PORT, marathon:/APP@URL"},
@@ -383,23 +342,27 @@ void declare(declaration& parser, node_arguments& args) {
     parser.number({"--queue-bytes-max", "N", "Maximum queued bytes per connection"},
                   {1024, std::uint64_t{1} << 40}, args.node.limits.queue_bytes_max);
     parser.output({"--trace", "FILE", "Write the trace to FILE when the node stops"}, args.trace);
+    parser.path({"--record", "FILE", "Record the node as it runs, for replay and why"},
+                args.record);
+    parser.number({"--record-bytes-max", "N", "Size at which the recording ends (default: 64 MiB)"},
+                  {4096, tape_bytes_max}, args.record_bytes_max);
     parser.word(
         {"--metrics", "HOST:PORT", "Serve metrics for Prometheus at http://HOST:PORT/metrics"},
         args.metrics);
     parser.duration(
         {"--health", "DURATION", "Print a health line to standard error at this interval"},
         {1s, 24h}, args.health);
-    parser.duration(
-        {"--drain", "DURATION",
-         "Time allowed at shutdown for running commands and queued messages (default: 5s)"},
-        {0ns, 1h}, args.drain);
+    parser.duration({"--drain", "DURATION",
+                     "Time allowed at shutdown for running commands, supervisors and queued "
+                     "messages (default: 5s)"},
+                    {0ns, 1h}, args.drain);
     parser.number(
         {"--first", "N", "Wait for the first N nodes and pass their names to the application"},
-        {1, 1'000}, args.first);
+        {1, 1'000}, args.setup.first);
     parser.words(
         {"PARAM", "",
          "Parameters of the application, NAME=VALUE; nodes=kv-0,kv-1,kv-2 names its nodes"},
-        args.parameters);
+        args.setup.parameters);
 }
 
 }  // namespace

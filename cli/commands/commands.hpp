@@ -28,6 +28,7 @@ void add_node(declaration&, session&);
 void add_ask(declaration&, session&);
 void add_members(declaration&, session&);
 void add_switch(declaration&, session&);
+void add_retire(declaration&, session&);
 void add_cluster(declaration&, session&);
 void add_completion(declaration&, session&);
 

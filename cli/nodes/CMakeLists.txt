@@ -1,4 +1,1 @@
-partita_add_library(
-    nodes INTERNAL COLD PRECOMPILED trials
-    PUBLIC partita::options partita::trials
-    PRIVATE prometheus-cpp::pull)
+partita_add_library(nodes INTERNAL COLD PRECOMPILED trials PUBLIC partita::options partita::trials)

@@ -181,6 +181,43 @@ overlay_answer apply_switch(node& here, const overlay_request& request) {
     return {{}, now.overlay, now.is_moving};
 }
 
+// ---- retirement --------------------------------------------------------------------------------
+
+/// Returns why the member cannot be removed through this node; empty if it can.
+std::string retirement_obstacle(node& here, const std::string& name) {
+    const std::string own = here.id().name();
+    if (name == own) return {};
+    if (!here.overlay().knows_all()) {
+        return own + " knows only its neighbours, so it cannot retire another node: give the " +
+               "address of " + name + ", or nothing if it is down, because the overlay forgets it";
+    }
+    if (std::ranges::count(here.members(), node_id(name)) != 0) return {};
+    return own + " has no member '" + name + "': expected one of " +
+           joined_names(here.members(), &node_id::name);
+}
+
+void retire(node& here, const std::string& name, const answer_function& answer) {
+    if (std::string obstacle = retirement_obstacle(here, name); !obstacle.empty())
+        return send_answer(answer, retire_answer{std::move(obstacle), name});
+    here.spawn_fiber("", [name, answer](fiber_context& self) {
+        constexpr duration pause = std::chrono::milliseconds(50);
+        constexpr int pauses_max = 100;
+        const node_id member(name);
+        const auto has_left = [&] {
+            return std::ranges::none_of(self.members(), [&](node_id it) {
+                return member == self.node() ? it != member : it == member;
+            });
+        };
+        self.leave(member);
+        int pauses = 0;
+        do {
+            self.sleep(pause);
+        } while (!has_left() && ++pauses < pauses_max);
+        const std::string refusal = "the overlay of " + self.node().name() + " keeps " + name;
+        send_answer(answer, retire_answer{has_left() ? "" : refusal, name});
+    });
+}
+
 }  // namespace
 
 void spawn_view_reporter(node& here) { here.spawn<view_reporter>(reporter_name, here); }
@@ -194,12 +231,14 @@ open_commands::ticket open_commands::begin() {
 
 std::function<void(node&, const envelope&, answer_function)> command_service(
     const application& app, open_commands& open, status_function current_status) {
-    return [&app, &open, current_status = std::move(current_status)](
-               node& here, const envelope& message, const answer_function& answer) {
+    return [&app, &open, current_status = std::move(current_status), commands = std::uint64_t{0}](
+               node& here, const envelope& message, const answer_function& answer) mutable {
         if (const auto request = request_in<overlay_request>(message))
             return send_answer(answer, apply_switch(here, *request));
         if (const auto request = request_in<members_request>(message))
             return answer_members_request(here, *request, answer);
+        if (const auto request = request_in<retire_request>(message))
+            return retire(here, request->name.empty() ? here.id().name() : request->name, answer);
         auto request = request_in<command>(message);
         if (!request) return refuse(answer, "the request is not a command");
         const command_definition* const definition = app.find_command(request->name);
@@ -210,8 +249,10 @@ std::function<void(node&, const envelope&, answer_function)> command_service(
             return send_answer(answer,
                                asked_response{{}, response::fail("the node is ending"), true});
         request->node = here.id().name();
-        here.spawn_fiber("", [definition, request, answer, token,
-                              status = current_status()](fiber_context& self) {
+        // The name is for the log. It is unique, so that it displaces no actor.
+        const std::string name = "command " + std::to_string(++commands) + ": " + request->name;
+        here.spawn_fiber(name, [definition, request, answer, token,
+                                status = current_status()](fiber_context& self) {
             try {
                 response outcome = definition->run(self, *request, status->parameters);
                 if (outcome.kind == response_kind::unknown && !status->obstacle.empty())

@@ -29,6 +29,17 @@ struct overlay_answer {
 };
 PARTITA_MESSAGE(overlay_answer, refused, overlay, is_moving)
 
+/// Sent by `partita retire`.
+struct retire_request {
+    std::string name;  ///< empty: the receiver
+};
+PARTITA_MESSAGE(retire_request, name)
+struct retire_answer {
+    std::string refused;
+    std::string name;
+};
+PARTITA_MESSAGE(retire_answer, refused, name)
+
 /// Sent by `partita members`. The reply is a cluster_view of the node itself or, with `all_nodes`,
 /// of all nodes it can reach directly or indirectly.
 struct members_request {

@@ -1,1 +1,1 @@
-partita_add_library(recordings INTERNAL COLD PRECOMPILED trials PUBLIC partita::why)
+partita_add_library(recordings INTERNAL COLD PRECOMPILED trials PUBLIC partita::nodes partita::why)

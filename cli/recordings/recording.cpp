@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 #include <utility>
 
 #include <engine/wording/json_report.hpp>
@@ -15,8 +16,6 @@
 
 namespace partita::cli {
 namespace {
-
-constexpr int recording_version = 3;
 
 /// A node's inputs and actions. All other events follow from these.
 constexpr std::array recorded_kinds{event_kind::send,   event_kind::deliver, event_kind::fire,
@@ -44,19 +43,18 @@ recorded_event recorded(const trace& trace, const traced_event& event) {
 }
 
 /// Sets the time of each command to the spawn of its actor, which is when its node receives it.
-void use_spawn_times(const trace& trace, const schedule& input, std::vector<time_point>& times) {
-    std::size_t commands = 0;
-    auto time = times.begin();
-    for (auto step = input.steps.begin(); step != input.steps.end() && time != times.end();
-         ++step) {
-        if (std::holds_alternative<await_step>(*step)) continue;  // has no time of its own
-        if (std::holds_alternative<command>(*step)) {
-            const std::string name = "command " + std::to_string(++commands);
-            for (const traced_event& each : trace.events()) {
-                if (each.kind == event_kind::spawn && trace.text(each) == name) *time = each.at;
-            }
-        }
-        ++time;
+void use_spawn_times(const trace& trace, std::vector<time_point>& times) {
+    const std::vector<time_point> starts = times;
+    std::map<std::string, std::ptrdiff_t, std::less<>> steps;  // by the name of the actor
+    for (const traced_event& each : trace.events()) {
+        if (each.kind != event_kind::invoke) continue;
+        // The driver also takes steps that the schedule lacks, so only the time finds the step.
+        const auto step = std::ranges::upper_bound(starts, each.at) - starts.begin() - 1;
+        steps.emplace("command " + std::to_string(steps.size() + 1), step);
+    }
+    for (const traced_event& each : trace.events()) {
+        const auto it = each.kind == event_kind::spawn ? steps.find(trace.text(each)) : steps.end();
+        if (it != steps.end() && it->second >= 0) *(times.begin() + it->second) = each.at;
     }
 }
 
@@ -145,9 +143,6 @@ recording read_recording(const json_reader& reader) {
     result.violation = violation_in(reader["violation"]);
     const json_reader times = reader["step_times_ns"];
     for (const json_reader& each : times.items()) result.step_times.push_back(time_in(each));
-    if (result.step_times.size() > result.schedule.steps.size() + 1) {
-        times.refuse("expected at most one time for each step, and one for the end");
-    }
     result.end = time_in(reader["end_ns"]);
     for (const json_reader& each : reader["responses"].items()) {
         result.responses.push_back({each["command"].text(), each["response"].text()});
@@ -179,7 +174,7 @@ recording recording_of(const schedule& input, const outcome& outcome,
                        const std::vector<node_id>& nodes, std::vector<time_point> step_times,
                        time_point end) {
     recording result{input, outcome.verdict, outcome.violation, std::move(step_times), end, {}, {}};
-    use_spawn_times(outcome.trace, input, result.step_times);
+    use_spawn_times(outcome.trace, result.step_times);
     for (const operation& each : outcome.history) {
         result.responses.push_back({to_text(step{each.command}), to_text(each.response)});
     }

@@ -36,6 +36,18 @@ struct recorded_response {
 };
 PARTITA_MESSAGE(recorded_response, command, response)
 
+/// The first difference between a recording and its replay, in one place.
+struct recording_difference {
+    std::string where;     ///< `n2, event 7`, `response 1`, `verdict`
+    std::string recorded;  ///< "(nothing)" if absent
+    std::string replayed;
+};
+PARTITA_MESSAGE(recording_difference, where, recorded, replayed)
+
+/// Version 2 lacks the firing times of timers. Up to version 3, all nodes shared the tree of a
+/// topic, and the messages of trees had other payloads.
+inline constexpr int recording_version = 4;
+
 /// A trial on real nodes, in enough detail to replay it in simulation.
 struct recording {
     partita::schedule schedule;
@@ -45,7 +57,7 @@ struct recording {
     time_point end;                      ///< see recorded_network
     std::vector<recorded_response> responses;
     std::vector<recorded_node> nodes;
-    int version = 3;  ///< version 2 lacks the firing times of timers
+    int version = recording_version;
 };
 
 /// Builds the recording of a trial.
@@ -55,7 +67,7 @@ struct recording {
 
 /// The file form: JSON, with payloads in hexadecimal digits.
 ///
-///     {"partita_recording":3,"schedule":{..},"verdict":"..","violation":null,
+///     {"partita_recording":4,"schedule":{..},"verdict":"..","violation":null,
 ///      "step_times_ns":[..],"end_ns":..,"responses":[{"command":"..","response":".."}],
 ///      "nodes":[{"node":"n1","events":[{"at_ns":..,"kind":"send","source":"n1",
 ///        "destination":"n2","channel":"","type":"prepare","ordinal":1,"payload":"2a00"}]}]}

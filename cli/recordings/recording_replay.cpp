@@ -120,6 +120,9 @@ std::vector<recorded_change> changes_in(const recording& input, bool has_timers)
             if (has_timers && each.kind == arrive && each.type.empty()) {
                 // A timer or a held message was due; see socket_node_options::clock.
                 change.kind = each.text.empty() ? fire : each.text == "released" ? fault : delay;
+            } else if (each.kind == arrive && each.text == "offloaded") {
+                change.work = {each.ordinal, find_message_type(name_hash(each.type)), {}};
+                change.work->content.assign(each.payload);
             } else if (is_overlay_request(each, change.news)) {
                 // The replay delivers the request directly, so its timer must not fire.
                 if (has_timers && !changes.empty()) changes.pop_back();
@@ -142,19 +145,13 @@ outcome run_again(const application& application, const recording& input) {
         .fate = [&fates](const envelope& message) { return fates.fate_of(message); },
         .changes = changes_in(input, has_timers),
         .has_timers = has_timers,
+        .has_tree_each_root = input.version >= 4,
         .step_times = input.step_times,
         .end = input.end};
     return run(application, input.schedule, {.recorded = &network});
 }
 
 // ---- comparing ---------------------------------------------------------------------------------
-
-struct recording_difference {
-    std::string where;     ///< `n2, event 7`, `response 1`, `verdict`
-    std::string recorded;  ///< "(nothing)" if absent
-    std::string replayed;
-};
-PARTITA_MESSAGE(recording_difference, where, recorded, replayed)
 
 struct compared_recordings {
     std::uint64_t events = 0;  ///< number of recorded events compared
@@ -170,10 +167,16 @@ std::vector<const recorded_event*> compared_events(const recorded_node& node) {
     return all;
 }
 
-bool equal(const recorded_event& one, const recorded_event& other) {
+bool has_comparable_payload(const recorded_event& event, int version) {
+    return version >= 4 || (event.type != "i_have" && event.type != "graft" &&
+                            event.type != "prune" && event.type != "summary");
+}
+
+bool equal(const recorded_event& one, const recorded_event& other, int version) {
     return one.kind == other.kind && one.type == other.type && one.source == other.source &&
            one.destination == other.destination && one.channel == other.channel &&
-           one.ordinal == other.ordinal && digest_of(one.payload) == digest_of(other.payload);
+           one.ordinal == other.ordinal &&
+           (one.payload == other.payload || !has_comparable_payload(one, version));
 }
 
 std::string content_text(const recorded_event& event) {
@@ -196,12 +199,12 @@ std::string event_text(const recorded_event& event) {
 constexpr const char* nothing = "(nothing)";
 
 std::optional<recording_difference> first_difference(const recorded_node& one,
-                                                     const recorded_node& other) {
+                                                     const recorded_node& other, int version) {
     const auto left = compared_events(one);
     const auto right = compared_events(other);
     for (std::size_t index = 0; index < std::max(left.size(), right.size()); ++index) {
         const bool both = index < left.size() && index < right.size();
-        if (both && equal(*left[index], *right[index])) continue;
+        if (both && equal(*left[index], *right[index], version)) continue;
         return recording_difference{one.name + ", event " + std::to_string(index + 1),
                                     index < left.size() ? event_text(*left[index]) : nothing,
                                     index < right.size() ? event_text(*right[index]) : nothing};
@@ -237,7 +240,8 @@ compared_recordings compare(const recording& recorded, const recording& replayed
     for (std::size_t index = 0; index < recorded.nodes.size() && index < replayed.nodes.size();
          ++index) {
         result.events += compared_events(recorded.nodes[index]).size();
-        auto found = first_difference(recorded.nodes[index], replayed.nodes[index]);
+        auto found =
+            first_difference(recorded.nodes[index], replayed.nodes[index], recorded.version);
         if (found) result.differences.push_back(std::move(*found));
     }
     compare_responses(recorded, replayed, result.differences);
@@ -248,19 +252,6 @@ compared_recordings compare(const recording& recorded, const recording& replayed
 }
 
 // ---- output ------------------------------------------------------------------------------------
-
-std::string text_of(const compared_recordings& compared, const recording& input) {
-    if (compared.differences.empty()) {
-        return "equal: " + std::to_string(compared.events) + " events on " +
-               counted(input.nodes.size(), "node") + "\n";
-    }
-    std::string text = "diverged from the recording\n";
-    for (const recording_difference& each : compared.differences) {
-        text += each.where + ":\n    recorded: " + each.recorded +
-                "\n    replayed: " + each.replayed + "\n";
-    }
-    return text + "possible cause: the application uses its own threads, clocks or randomness\n";
-}
 
 struct comparison_report : outcome_fields, compared_recordings {
     std::size_t nodes = 0;
@@ -305,7 +296,8 @@ replay_output replay_here(const application& application, const recording& input
     }
     std::string details = indented(input.schedule);
     if (options.trace) details += table_of(application, input.schedule, result, table);
-    reply.text = format_trial(application, result, input.schedule, details) + text_of(found, input);
+    reply.text = format_trial(application, result, input.schedule, details) +
+                 comparison_text(found.differences, found.events, input.nodes.size());
     return reply;
 }
 
@@ -331,6 +323,19 @@ const application& checked_application(const session& invocation, const recordin
 }
 
 }  // namespace
+
+std::string comparison_text(const std::vector<recording_difference>& differences,
+                            std::uint64_t events, std::size_t nodes) {
+    if (differences.empty()) {
+        return "equal: " + std::to_string(events) + " events on " + counted(nodes, "node") + "\n";
+    }
+    std::string text = "diverged from the recording\n";
+    for (const recording_difference& each : differences) {
+        text += each.where + ":\n    recorded: " + each.recorded +
+                "\n    replayed: " + each.replayed + "\n";
+    }
+    return text + "possible cause: the application uses its own threads, clocks or randomness\n";
+}
 
 int replay_recording(const session& invocation, const std::string& text, const std::string& source,
                      const recording_replay_options& options) {

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <cli/recordings/recording.hpp>
 #include <cli/report/session.hpp>
@@ -17,6 +18,10 @@ struct recording_replay_options {
     bool json = false;
     bool no_color = false;
 };
+
+/// The last lines of a replay.
+[[nodiscard]] std::string comparison_text(const std::vector<recording_difference>&,
+                                          std::uint64_t events, std::size_t nodes);
 
 /// Implements `partita replay FILE` for a recording: replays it in a worker and prints the result.
 /// Returns the verdict's exit code, or 3 if the replay diverged. Throws failure.

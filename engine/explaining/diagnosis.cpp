@@ -316,6 +316,8 @@ diagnosis first_run_of(why_subject input) {
     why.run = timeline_of(subject.app, subject.schedule, why.result);
     mark_causal_past(why.run, why.result);
     why.headline = clipped(legible(headline_of(subject.app, why.result)), 300);
+    if (!subject.has_schedule && !why.result.violation)
+        why.headline = legible(subject.app.name) + ": no actor fails in the recording.";
     why.replay = replay_command(subject);
     for (const std::string& each : subject.app.remarks)
         why.subject.notices.push_back("Note: " + each);
@@ -328,6 +330,7 @@ diagnosis first_run_of(why_subject input) {
 
 void check_determinism(diagnosis& why) {
     const why_subject& subject = why.subject;
+    if (!subject.has_schedule) return;
     why.is_deterministic =
         !find_nondeterminism(subject.app, subject.schedule, why.result, subject.isolation);
 }
@@ -358,7 +361,8 @@ diagnosis diagnose(why_subject input) {
         why.storage = storage_log_of(subject.app, subject.schedule, why.result, subject.isolation);
     if (!subject.recorded)
         why.threads = thread_lanes_of(subject.app, subject.schedule, subject.isolation);
-    if (why.is_deterministic && (!subject.recorded || compare_with_simulation(why)))
+    if (why.is_deterministic && subject.has_schedule &&
+        (!subject.recorded || compare_with_simulation(why)))
         run_neighbours(why);
     if (why.is_deterministic && !subject.recorded && !hangs)
         why.changed_orders =
@@ -387,7 +391,7 @@ diagnosis diagnose(why_subject input) {
 std::vector<std::string> paragraphs_of(const diagnosis& why) {
     std::vector<std::string> paragraphs;
     const bool fails = why.result.verdict == verdict::violated;
-    if (fails && fault_count(why.subject.schedule) == 0)
+    if (fails && why.subject.has_schedule && fault_count(why.subject.schedule) == 0)
         paragraphs.emplace_back("The schedule contains no fault.");
     // These name the user's code, where the lines of stalls name only the runtime's.
     std::ranges::copy(why.runtime_views, std::back_inserter(paragraphs));

@@ -31,6 +31,8 @@ struct why_subject {
     std::vector<std::string> notices{};
     std::optional<std::string> property{};  ///< the only one that `app` checks, if any
     std::uint32_t connection = 0;           ///< the one to follow; 0: none
+    /// False: only `recorded` can run the trial, and `schedule` just names the application.
+    bool has_schedule = true;
 };
 
 /// The trial without one line of its schedule.

@@ -118,9 +118,11 @@ std::string clause_of(const application& app, const traced_event& event, const s
 
 /// Returns the column of each node.
 std::map<node_id, std::size_t> add_columns(timeline& run, const application& app,
-                                           const schedule& input, const trace& log) {
+                                           const schedule& input, const outcome& result) {
+    const trace& log = result.trace;
     const settings config = value_or_throw(settings_of(app, input.application));
-    std::vector<node_id> nodes = nodes_of(config);
+    std::vector<node_id> nodes =
+        result.deployed_nodes.empty() ? nodes_of(config) : result.deployed_nodes;
     std::set<node_id> active(nodes.begin(), nodes.end());
     std::set<node_id> called;
     for (const traced_event& each : log.events()) {
@@ -363,7 +365,7 @@ timeline timeline_of(const application& app, const schedule& input, const outcom
     using enum event_kind;
     const trace& log = result.trace;
     timeline run;
-    std::map<node_id, std::size_t> columns = add_columns(run, app, input, log);
+    std::map<node_id, std::size_t> columns = add_columns(run, app, input, result);
     run.events.reserve(log.events().size());
     for (const traced_event& each : log.events()) {
         const bool is_lost = each.kind == drop && columns.contains(each.destination.node);

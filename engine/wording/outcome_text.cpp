@@ -383,6 +383,7 @@ std::string table_of(const application& application, const schedule& input, cons
     if (result.violation) options.explanation = result.violation->explanation;
     if (!options.all) options.last = std::min(options.last, decisive_event(result));
     std::vector<node_id> nodes = config ? nodes_of(*config) : std::vector<node_id>{};
+    if (!result.deployed_nodes.empty()) nodes = result.deployed_nodes;
     if (config && application.outside_nodes) {
         for (const node_id id : application.outside_nodes(*config)) {
             const auto is_active = [&](const traced_event& it) {

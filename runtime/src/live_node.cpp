@@ -394,7 +394,7 @@ bool live_node::handle_runtime_message(envelope& message) {
     if (message.type == nullptr) return false;
     if (message.is_reply) [[unlikely]] {
         if ((message.correlation & node_requests::correlation_bit) == 0) return false;
-        if (requests.settle(message)) return false;
+        if (requests.settle(message)) return end_if_work_failed(message);
         drop(message, "late reply");
         return true;
     }
@@ -511,6 +511,7 @@ void running_node::deliver(envelope_ptr message) {
 }
 
 void running_node::deliver_admitted(envelope_ptr message) {
+    const input_scope input(*this, node_input::kind::message, message.get());
     auto& self = static_cast<detail::live_node&>(*this);
     if (self.hooks.empty() && self.held.empty())
         return self.receive(std::move(message), event_kind::deliver);
@@ -521,6 +522,7 @@ void running_node::deliver_admitted(envelope_ptr message) {
 }
 
 void running_node::deliver_local(envelope_ptr message) {
+    const input_scope input(*this, node_input::kind::local, message.get());
     auto& self = static_cast<detail::live_node&>(*this);
     if (gate_ != nullptr) gate_->before_local(*message);
     self.receive(std::move(message), event_kind::deliver);
@@ -528,6 +530,7 @@ void running_node::deliver_local(envelope_ptr message) {
 }
 
 void running_node::deliver_timer(envelope_ptr message) {
+    const input_scope input(*this, node_input::kind::timer, message.get());
     auto& self = static_cast<detail::live_node&>(*this);
     const event_kind kind = message->is_timer ? event_kind::fire : event_kind::deliver;
     if (!message->is_timer && !self.held.empty()) self.held.on_timer(*message);

@@ -173,6 +173,8 @@ class live_node final : public running_node {
     void send_routable();
     void record_disposition(const envelope&, const disposition&) const;
     [[nodiscard]] bool handle_runtime_message(envelope&);
+    /// Ends the actor and returns true if the reply reports an exception of offloaded work.
+    [[nodiscard]] bool end_if_work_failed(const envelope& reply);
     void receive_stamped(envelope_ptr&&);
     void dispatch(envelope_ptr&&, event_kind);
 

@@ -96,6 +96,7 @@ void running_node::start_membership() {
 }
 
 void running_node::live_on(std::uint64_t incarnation) {
+    const input_scope input(*this, node_input::kind::incarnation, nullptr, "", incarnation);
     detail::live_node& self = live(*this);
     if (self.stopping || incarnation <= self.incarnation) return;
     self.incarnation = incarnation;
@@ -103,6 +104,7 @@ void running_node::live_on(std::uint64_t incarnation) {
 }
 
 void running_node::lose(const envelope& message, std::string_view reason) {
+    const input_scope input(*this, node_input::kind::loss, &message, reason);
     live(*this).drop(message, reason);
     const auto& report = live(*this).options.on_loss;
     if (report) report(reason, std::string(message.type->name), 1);
@@ -153,10 +155,12 @@ void running_node::channel_down(node_id peer, std::uint64_t channel) {
 }
 
 void running_node::contact_known(const std::string& address, node_id peer) {
+    const input_scope input(*this, node_input::kind::contact, nullptr, address, peer.bits());
     if (!live(*this).stopping) live(*this).peers.contact_known(address, peer);
 }
 
 void running_node::hear(const peer_change& change) {
+    const input_scope input(*this, node_input::kind::peer, nullptr, "", std::uint64_t{0}, &change);
     switch (change.what) {
         case peer_change::kind::up:
             return peer_up(change.peer, change.number);

@@ -24,6 +24,9 @@ class node_links {
     void link(actor_id self, actor_id other, const send_options&);
     void unlink(actor_id self, actor_id other);
     void trap(actor_id, bool);
+    [[nodiscard]] std::vector<actor_id> trapping() const {
+        return {trapping_.begin(), trapping_.end()};
+    }
 
     /// Exceptions in actors linked with or being started by `actor` are not reported as failures.
     void tolerate(actor_id actor) { tolerant_.insert(actor); }

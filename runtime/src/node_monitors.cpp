@@ -148,6 +148,12 @@ request_id node_requests::start(actor_id self, actor_id target, envelope_ptr&& m
     return {correlation};
 }
 
+request_id node_requests::start_local(actor_id self) {
+    const std::uint64_t correlation = correlation_bit | home_.next_correlation();
+    pending_[correlation] = {self, self, {}, false};
+    return {correlation};
+}
+
 bool node_requests::settle(envelope& message) {
     const auto it = pending_.find(message.correlation);
     if (it == pending_.end() || it->second.requester != message.destination) return false;

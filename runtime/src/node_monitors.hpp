@@ -64,6 +64,9 @@ class node_requests {
     /// Distinguishes the correlation numbers of requests from those of calls.
     static constexpr std::uint64_t correlation_bit = 1ULL << 63;
 
+    /// Opens a request without a timeout, which the node answers itself by a timer.
+    [[nodiscard]] request_id start_local(actor_id self);
+
    private:
     struct pending_request {
         actor_id requester;

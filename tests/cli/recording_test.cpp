@@ -34,7 +34,7 @@ json recorded(const test_directory& here, const std::string& schedule, int code)
 TEST(recording, of_a_trial_that_holds_replays_equal) {
     const test_directory here;
     const json recording_json = recorded(here, "app skeen-3pc nodes=3\nn1 broadcast 42\n", 0);
-    EXPECT_EQ(recording_json["partita_recording"], 3);
+    EXPECT_EQ(recording_json["partita_recording"], 4);
     EXPECT_EQ(recording_json["nodes"].size(), 3u);
     const auto run = here.call(words("replay rec.json"));
     EXPECT_EQ(run.code, 0) << run;
@@ -216,7 +216,7 @@ TEST(recording, that_is_malformed_is_rejected_in_one_line) {
         {good.substr(0, good.size() / 2), "bad.json:1:"},
         {"{\"partita_recording\":3", "expected '}'"},
         {"{\"partita_recording\":3}", "$: the key \"schedule\" is missing"},
-        {replaced("\"partita_recording\":3", "\"partita_recording\":1"), "expected version 2 to 3"},
+        {replaced("\"partita_recording\":4", "\"partita_recording\":1"), "expected version 2 to 4"},
         {replaced("\"kind\":\"", "\"kind\":\"un"), "expected the kind of an event"},
         {replaced("\"at_ns\":", "\"at_ns\":-"), ".at_ns: expected an integer from 0"},
         {replaced("\"at_ns\":", "\"at_ns\":1.5"), "expected"},

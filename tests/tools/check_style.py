@@ -70,15 +70,17 @@ USES = {
     "cli/campaign": COMMANDS | {"report", "options", "searches"},
     "cli/suites": COMMANDS | {"report", "options", "searches", "why"},
     "cli/debug": COMMANDS | {"processes", "report", "options"},
-    "cli/recordings": COMMANDS | {"report", "options", "why"},
+    "cli/recordings": COMMANDS | {"report", "options", "why", "nodes"},
     "cli/real_cluster": COMMANDS | {"report", "options", "why", "recordings"},
     "cli/nodes": COMMANDS | {"report", "options"},
+    "cli/monitoring": COMMANDS | {"report"},
     "cli/testing": COMMANDS | {"report", "options", "why"},
     "cli/command_line": COMMANDS | {"report", "options", "searches", "recordings", "why"},
     "cli/crash_test": COMMANDS | {"report", "options", "searches", "why", "applications"},
     "cli/first": COMMANDS | {"command_line", "crash_test", "applications"},
     "cli/commands": COMMANDS
     | {"report", "options", "searches", "campaign", "real_cluster", "nodes", "why", "recordings",
+       "monitoring",
        "command_line"},
     "cli/main": TRIALS | {"commands", "cli", "applications"},
     "cli/full": COMMANDS

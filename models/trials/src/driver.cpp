@@ -167,7 +167,8 @@ bool driver::settle_and_check() {
     venue_.settle();
     if (find_property(property::sort::eventual) != nullptr) {
         // A restart may repair what violates safety. Real nodes report their traces only once.
-        if (ended() || (control() != nullptr && !check(properties, false))) return false;
+        if (ended() || (control() != nullptr && !is_recorded && !check(properties, false)))
+            return false;
         end_faults();
         venue_.settle();
         has_recovered_ = true;

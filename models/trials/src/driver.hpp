@@ -59,8 +59,9 @@ class driver final : private live_trial {
     std::optional<trial_end> excused;
     /// Called if all properties hold. Returns true if it has run the nodes on. May be null.
     std::function<bool()> await_late_messages;
-    bool marks_steps = false;          ///< whether to fill trial_course::step_starts
-    bool times_steps = false;          ///< needs a simulation
+    bool marks_steps = false;  ///< whether to fill trial_course::step_starts
+    bool is_recorded = false;  ///< it replays real nodes, so it checks properties when they did
+    bool times_steps = false;  ///< needs a simulation
     std::vector<duration> step_times;  ///< see trial_timeline
 
    private:

@@ -8,6 +8,7 @@
 #include <partita/faults/nemesis.hpp>
 #include <partita/runtime/context.hpp>
 #include <partita/runtime/overlay_change.hpp>
+#include <partita/runtime/plumtree.hpp>
 #include <partita/sim/world.hpp>
 #include <partita/trials/run.hpp>
 
@@ -32,8 +33,20 @@ class recorded_timers final : public clock_port, public task_port {
                       [timer](const auto& each) { return each.first.second == timer.value; });
     }
     void post(envelope_ptr message) override { start_timer(duration{0}, std::move(message)); }
+    /// Does not run the work, because the recording has its result.
+    void offload(blocking_work work, clock_port&) override {
+        results_.emplace(++last_work_, std::move(work.result));
+    }
 
-    [[nodiscard]] bool empty() const { return waiting_.empty(); }
+    [[nodiscard]] bool empty() const { return waiting_.empty() && results_.empty(); }
+    /// Returns null if the replay has not started that work.
+    [[nodiscard]] envelope_ptr take_result(const recorded_work& work) {
+        auto entry = results_.extract(work.number);
+        if (!entry || work.type == nullptr) return nullptr;
+        entry.mapped()->type = work.type;
+        entry.mapped()->payload = work.content;
+        return std::move(entry.mapped());
+    }
     /// Removes and returns the message posted last, or null.
     [[nodiscard]] envelope_ptr take_last() {
         for (auto& [key, message] : waiting_) {
@@ -62,6 +75,8 @@ class recorded_timers final : public clock_port, public task_port {
     clock_port& world_;
     std::map<std::pair<time_point, std::uint64_t>, envelope_ptr> waiting_;
     std::uint64_t last_ = 0;
+    std::map<std::uint64_t, envelope_ptr> results_;  // of offloaded work, by its number
+    std::uint64_t last_work_ = 0;
 };
 
 /// Makes a world follow a recording of real nodes.
@@ -77,6 +92,8 @@ class recording_player {
     void configure(world_options& options) {
         options.fate = recording_.fate;
         options.node.delivery.incarnation_assumed = 0;  // as on sockets
+        broadcast_.tree_each_root = recording_.has_tree_each_root;
+        options.node.broadcast = &broadcast_;
         options.pending_max += recording_.changes.size();
         if (options.overlay) options.overlay = at_recorded_addresses(options.overlay);
         if (!has_timers()) return;
@@ -136,6 +153,7 @@ class recording_player {
         const auto deliver = [host](envelope_ptr message) {
             if (message) host->deliver_timer(std::move(message));
         };
+        if (change.work) return deliver(timers_.at(change.node)->take_result(*change.work));
         switch (change.kind) {
             case event_kind::crash:
                 nemesis_.waits().lose(change.node);
@@ -166,6 +184,7 @@ class recording_player {
     const recorded_network& recording_;
     world& world_;
     nemesis& nemesis_;
+    broadcast_options broadcast_;
     std::map<node_id, std::unique_ptr<recorded_timers>> timers_;  // of the current incarnations
     std::size_t next_step_ = 0;
 };

@@ -86,6 +86,7 @@ class trial_run final : private venue, private trial_control {
         // An epilogue has a recovery of its own.
         if (!player_ && !schedule.application->epilogue)
             driver_.await_late_messages = [this] { return await_late_messages(); };
+        driver_.is_recorded = player_ != nullptr;
         driver_.marks_steps = config.detail == trace_detail::full;
         asked_sites sites = asked_sites::of(decisions, schedule.actions);
         if (query.contents == wanted::offers) sites.locals = false;  // its plan knows better

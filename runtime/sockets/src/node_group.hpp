@@ -15,6 +15,7 @@
 #include "connection.hpp"
 #include "log_gate.hpp"
 #include "unauthenticated.hpp"
+#include "work_pool.hpp"
 
 namespace partita::detail {
 
@@ -41,6 +42,7 @@ class node_group final : public gatekeeper {
     std::uint64_t seed = 0;
     std::unique_ptr<storage_port> storage;  // safe to use on all threads
     std::vector<std::unique_ptr<node_thread>> threads;
+    work_pool work{options.work_threads};  // ends before the threads, to which it posts
 
     /// The thread that runs the overlay and decides which links exist.
     [[nodiscard]] node_thread& first_thread() const { return *threads.front(); }

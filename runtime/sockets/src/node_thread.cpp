@@ -93,14 +93,15 @@ void node_thread::run(const std::function<void(node&)>& start) {
     options.limits = group_.options.queues.within(group_.options.limits.queue_bytes_max);
     options.channels = group_.channels;
     options.thread = number_;
-    const ports outside{.clock = this,
-                        .transport = this,
-                        .connections = &outbound_,
-                        .random = this,
-                        .storage = group_.storage.get(),
-                        .tasks = this,
-                        .events = group_.options.events,
-                        .envelopes = &envelopes_};
+    ports outside{.clock = this,
+                  .transport = this,
+                  .connections = &outbound_,
+                  .random = this,
+                  .storage = group_.storage.get(),
+                  .tasks = this,
+                  .events = group_.options.events,
+                  .envelopes = &envelopes_};
+    if (group_.options.replace_ports) group_.options.replace_ports(group_.self, options, outside);
     if (has_custom_clock()) now_ = clock();
     node_ = running_node::make(group_.self.id, options, outside, make_thread_overlay(), stacks_);
     if (is_first()) {
@@ -483,6 +484,22 @@ void node_thread::post(envelope_ptr message) {
     // Order it with the timers, as in simulation.
     if (has_custom_clock()) return (void)start_timer(duration{0}, std::move(message));
     local_.push_back(std::move(message));
+}
+
+void node_thread::offload(blocking_work work, clock_port&) {
+    ++work_pending_;
+    group_.work.submit(std::move(work), [this, number = ++last_work_](envelope_ptr done) {
+        post_action([this, number, result = std::make_shared<envelope_ptr>(std::move(done))](
+                        running_node& local) {
+            --work_pending_;
+            if (has_custom_clock()) {
+                envelope numbered = **result;
+                numbered.ordinal = number;
+                record_arrival(numbered.destination, &numbered, "offloaded");
+            }
+            local.deliver_timer(std::move(*result));
+        });
+    });
 }
 
 void node_thread::name_changed(std::uint64_t digest, bool taken) {

@@ -67,7 +67,9 @@ class node_thread final : private clock_port,
     void routes_may_change() { routes_changed_ = true; }
 
     // On its own thread:
-    [[nodiscard]] std::size_t timers_pending() const { return timer_envelopes_.size(); }
+    [[nodiscard]] std::size_t timers_pending() const {
+        return timer_envelopes_.size() + work_pending_;
+    }
     [[nodiscard]] std::size_t messages_pending() const { return local_.size(); }
     [[nodiscard]] std::size_t delayed_pending() const;
     [[nodiscard]] running_node& local() { return *node_; }
@@ -114,6 +116,7 @@ class node_thread final : private clock_port,
     // random_port, task_port
     std::uint64_t seed_of(std::string_view stream) override;
     void post(envelope_ptr) override;
+    void offload(blocking_work, clock_port&) override;
     void name_changed(std::uint64_t digest, bool taken) override;
     std::size_t threads() const override { return group_.options.threads; }
     void run_on(std::size_t thread, std::function<void(node&)> action) override {
@@ -168,6 +171,8 @@ class node_thread final : private clock_port,
     std::vector<pending_timer> timers_;  // a heap
     std::unordered_map<std::uint64_t, envelope_ptr> timer_envelopes_;
     std::uint64_t last_timer_ = 0;
+    std::uint64_t last_work_ = 0;  // see offload()
+    std::size_t work_pending_ = 0;
     time_point now_{};  // if has_custom_clock(): start of the current event
     boost::asio::steady_timer wake_up_;
     time_point wake_up_at_ = time_point::max();

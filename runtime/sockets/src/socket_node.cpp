@@ -56,6 +56,7 @@ tl::unexpected<error> invalid(std::string message) {
 result<void> check(const socket_node_options& options) {
     if (options.threads < 1 || options.threads > threads_max)
         return invalid("a node has 1 to 64 threads");
+    if (options.work_threads < 1) return invalid("work_threads is 1 or more");
     if (options.clock && options.threads != 1)
         return invalid("a custom clock needs a node of one thread");
     if (options.limits.frame_bytes_max < 1024 || options.limits.frame_bytes_max > 1 << 30)

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -114,6 +115,31 @@ struct written {
 };
 PARTITA_MESSAGE(written, id, error)
 
+namespace detail {
+
+/// Takes the place of the result of offloaded work that has thrown an exception.
+struct work_failed {
+    std::string what;
+};
+PARTITA_MESSAGE(work_failed, what)
+
+/// Wraps a function that returns a message into one that puts the message into an envelope.
+template <typename Work>
+[[nodiscard]] std::function<void(envelope&)> encoding(Work work) {
+    using result_type = std::invoke_result_t<Work&>;
+    static_assert(described<result_type>, "offloaded work must return a message");
+    (void)registered_type<result_type>::done;
+    return [shared = std::make_shared<Work>(std::move(work))](envelope& result) {
+        encode(result.payload, (*shared)());
+        result.type = &message_type_of<result_type>;
+    };
+}
+
+}  // namespace detail
+
+/// How long offloaded work takes in a trial, unless its caller gives another time.
+inline constexpr duration usual_work_time = std::chrono::milliseconds(10);
+
 struct request_options {
     send_options send{};
     bool monitored = true;  ///< fail early if the actor or its node is known to be down
@@ -212,6 +238,15 @@ class context {
     /// The node's files, for libraries that keep their own.
     [[nodiscard]] file_port& files();
 
+    /// Runs blocking `work` on another thread. The message that it returns arrives like the reply
+    /// to a request: answered() returns this id. An exception in `work` ends this actor. A trial
+    /// runs `work` at once and delivers the result after `simulated_time`. Requires: `work` uses no
+    /// context and refers to nothing that the actor owns, because it may outlive the actor.
+    template <typename Work>
+    request_id offload(Work work, duration simulated_time = usual_work_time) {
+        return start_work(detail::encoding(std::move(work)), simulated_time, 0);
+    }
+
     /// Starts a handler actor on this node; see node::spawn.
     template <typename Handler, typename... Arguments>
     actor_id spawn(std::string_view name, Arguments&&... arguments) {
@@ -298,6 +333,9 @@ class context {
                             const request_options&);
     timer_id start_timer(duration, envelope_ptr);
     void write_batch(const storage_batch&, std::uint64_t correlation, bool answers_call);
+    /// `call` is the correlation that a fiber waits for, or 0.
+    request_id start_work(std::function<void(envelope&)>, duration simulated_time,
+                          std::uint64_t call);
     void record_note(const envelope&);
 
     detail::live_node* home_;

@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <stdexcept>
+#include <type_traits>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -113,6 +115,17 @@ class fiber_context : public context {
     void sleep(duration);
     /// Writes a batch, as write() does, and waits until it is durable or failed.
     [[nodiscard]] disk_result<void> sync_write(const storage_batch&);
+    /// Runs `work` as offload() does, and waits for its result. If `work` throws, this throws a
+    /// std::runtime_error with the same text.
+    template <typename Work>
+    [[nodiscard]] auto sync_offload(Work work, duration simulated_time = usual_work_time) {
+        const std::uint64_t correlation = next_correlation();
+        start_work(detail::encoding(std::move(work)), simulated_time, correlation);
+        auto result = take<std::invoke_result_t<Work&>, detail::work_failed>(correlation, {});
+        expect_no_reply();
+        if (result.value().index() != 0) throw std::runtime_error(std::get<1>(*result).what);
+        return std::get<0>(std::move(*result));
+    }
     /// Joins and waits until the contact is connected on all channels and both nodes are members of
     /// one overlay. The join continues after a timeout.
     [[nodiscard]] tl::expected<void, join_error> sync_join(const peer_spec& contact,

@@ -79,6 +79,16 @@ class random_port {
     [[nodiscard]] virtual std::uint64_t seed_of(std::string_view stream) = 0;
 };
 
+/// See context::offload.
+struct blocking_work {
+    std::function<void(envelope&)> body;
+    envelope_ptr result;  ///< addressed, but without content
+    duration simulated_time{0};
+
+    /// Runs the body on any thread, and returns the result. Does not throw.
+    [[nodiscard]] envelope_ptr run();
+};
+
 /// Runs work on this node later, in the order given, without passing the network.
 class task_port {
    public:
@@ -98,6 +108,9 @@ class task_port {
         (void)thread;
         (void)action;
     }
+    /// Passes the result of the work to running_node::deliver_timer. The default implementation
+    /// runs the work immediately, and returns the result through the clock.
+    virtual void offload(blocking_work, clock_port&);
 };
 
 /// Controls whole nodes from outside.

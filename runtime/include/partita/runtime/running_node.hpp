@@ -25,7 +25,7 @@ struct node_options {
     queue_limits limits;
     /// A bound of a trial: more envelopes in one mailbox make it inconclusive.
     std::size_t mailbox_max = SIZE_MAX;
-    std::uint8_t relays_max = 5;          ///< how often a message to others may be relayed
+    std::uint8_t relays_max = 5;  ///< how often a message to others may be relayed
     std::shared_ptr<const channel_table> channels;  ///< null: none declared
     /// A node may run on several threads, each with a node object of its own; 0 to 127.
     std::uint32_t thread = 0;
@@ -74,6 +74,26 @@ class event_gate {
     ~event_gate() = default;
 };
 
+/// A call of one of the methods through which a running_node receives input.
+struct node_input {
+    enum class kind : std::uint8_t { message, local, timer, loss, peer, contact, incarnation };
+    kind what = kind::message;
+    const envelope* message = nullptr;    ///< for the first four kinds
+    std::string_view text{};              ///< loss: the reason; contact: the address
+    std::uint64_t number = 0;             ///< contact: the bits of the node; or the incarnation
+    const peer_change* change = nullptr;  ///< for `peer`
+};
+
+/// Sees each such call, also those that the node makes itself, so calls can nest.
+class input_observer {
+   public:
+    virtual void begin_input(const node_input&) = 0;
+    virtual void end_input() = 0;
+
+   protected:
+    ~input_observer() = default;
+};
+
 /// The interface used to drive a node. Input arrives through these methods and output leaves
 /// through the ports. Destruction models a crash: only storage survives.
 class running_node : public node {
@@ -93,6 +113,8 @@ class running_node : public node {
     void deliver_admitted(envelope_ptr);
     /// The gate must outlive all calls of this node.
     void set_gate(event_gate& gate) { gate_ = &gate; }
+    /// The observer must outlive all calls of this node.
+    void observe_inputs(input_observer& observer) { inputs_ = &observer; }
     /// From the task port: reaches its actor.
     void deliver_local(envelope_ptr);
     /// From the clock: a timer of an actor, or a message that a receive hook held back.
@@ -128,6 +150,9 @@ class running_node : public node {
     enum class memory : std::uint8_t { node, actor, body, parts, parts_of_parts };
     void expect(const envelope&, memory) const;
 
+    /// Asks the actors of this thread that trap exits and have no supervisor to stop, one after the
+    /// other and newest first, then calls `done`. Waits for each supervisor to end.
+    void stop_in_order(std::function<void()> done);
     /// Prepares for destruction. Further actions of running actors have no effect.
     void stop();
     /// Like stop(), for a crash, possibly inside a handler. Records held messages as dropped.
@@ -140,7 +165,28 @@ class running_node : public node {
     running_node() = default;
 
    private:
+    /// Reports an input for the duration of a call.
+    class input_scope {
+       public:
+        template <typename... Fields>
+        explicit input_scope(const running_node& self, const Fields&... fields)
+            : observer_(self.inputs_) {
+            if (observer_ != nullptr) [[unlikely]]
+                observer_->begin_input({fields...});
+        }
+        ~input_scope() {
+            if (observer_ != nullptr) [[unlikely]]
+                observer_->end_input();
+        }
+        input_scope(const input_scope&) = delete;
+        input_scope& operator=(const input_scope&) = delete;
+
+       private:
+        input_observer* observer_;
+    };
+
     event_gate* gate_ = nullptr;
+    input_observer* inputs_ = nullptr;
 };
 
 }  // namespace partita

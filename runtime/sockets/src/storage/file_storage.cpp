@@ -264,7 +264,7 @@ class file_storage final : public storage_port {
         std::unique_lock guard(queue_mutex_);
         for (;;) {
             queue_filled_.wait(guard, [this] { return stopping_ || !queue_.empty(); });
-            if (stopping_) return;
+            if (queue_.empty()) return;  // an actor may have written its last batch in on_stop
             std::vector<queued_batch> batches = std::exchange(queue_, {});
             guard.unlock();
             const std::optional<disk_error> error = write_all(batches);

@@ -74,6 +74,15 @@ struct trial_course {
 /// The full result of a trial, as plain data. Searching and shrinking use only the report.
 struct outcome : trial_report, trial_course {
     partita::trace trace;
+    /// The nodes of a replay of deployed nodes. Empty: those that the settings name.
+    std::vector<node_id> deployed_nodes{};
+};
+
+/// The result of context::offload.
+struct recorded_work {
+    std::uint64_t number = 0;            ///< in the node's incarnation, from 1
+    const message_type* type = nullptr;  ///< null if this program lacks it
+    payload content{};
 };
 
 /// A recorded event of a whole node, or a notification about one of its peers.
@@ -84,7 +93,8 @@ struct recorded_change {
     /// switch to the overlay in `reason`; fire: the next timer or local message arrived; delay: the
     /// next message held by a receive hook arrived; fault: a wait ended.
     event_kind kind = event_kind::arrive;
-    peer_change news;  ///< what arrived
+    peer_change news;                     ///< what arrived
+    std::optional<recorded_work> work{};  ///< arrived in place of `news`
 };
 
 /// A recording of real nodes and their network, for replay in a trial.
@@ -95,7 +105,8 @@ struct recorded_network {
     std::function<std::optional<message_fate>(const envelope&)> fate;
     std::vector<recorded_change> changes;
     bool has_timers = true;  ///< `changes` records when timers fired; false: they fire when due
-    /// The start time of each step, followed by that of settling.
+    bool has_tree_each_root = true;  ///< see broadcast_options
+    /// The start time of each step, followed by those of settling and of ending the faults.
     std::vector<time_point> step_times;
     time_point end = time_point::max();  ///< of the recording
 };

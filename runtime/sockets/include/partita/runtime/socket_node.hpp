@@ -20,6 +20,8 @@
 
 namespace partita {
 
+struct node_options;
+
 /// Limits on the resources that peers can use.
 struct socket_limits {
     std::size_t connections_max = 10'000;  ///< incoming connections
@@ -89,8 +91,9 @@ struct socket_node_options {
     /// of each event, including late timers, and time is frozen during the event. Work that was due
     /// before an external input is handled first. Each event is recorded as event_kind::arrive with
     /// its message or peer_change. A record with neither is a timer, a local message or, with the
-    /// text `held`, a message delayed by a receive hook. Requires: one thread. Null: the system
-    /// clock.
+    /// text `held`, a message delayed by a receive hook. The result of offloaded work has the text
+    /// `offloaded`, and the number of the work as its ordinal. Requires: one thread. Null: the
+    /// system clock.
     std::function<time_point()> clock;
     /// Returns whether traffic currently passes between two nodes, for partition tests. While
     /// false, no connection is made and open ones time out. Called on any thread. Null: always
@@ -98,6 +101,10 @@ struct socket_node_options {
     std::function<bool(node_id from, node_id to)> passes;
     /// Overrides transport_port::next_ordinal to continue numbering across restarts. Null: from 1.
     std::function<std::uint64_t(const envelope&)> next_ordinal;
+    /// Called on each thread before its node is made, to decorate its ports. May be null.
+    std::function<void(const peer_spec& self, const node_options&, ports&)> replace_ports;
+    /// The most threads that run context::offload at once, 1 or more. They start on demand.
+    std::size_t work_threads = 16;
     /// Handles client requests (see client.hpp) on the first thread. `answer` may be called later,
     /// once. Null: clients are rejected.
     std::function<void(node&, const envelope& request, answer_function answer)> serve;

@@ -1,0 +1,301 @@
+#include <cli/recordings/node_player.hpp>
+
+#include <algorithm>
+#include <deque>
+#include <exception>
+#include <functional>
+#include <stdexcept>
+#include <utility>
+
+#include <cli/recordings/node_tape.hpp>
+#include <cli/report/failure.hpp>
+#include <engine/wording/outcome_text.hpp>
+#include <partita/runtime/names.hpp>
+#include <partita/runtime/stack_pool.hpp>
+#include <partita/sim/progress.hpp>
+
+namespace partita::cli {
+namespace {
+
+/// A type that another build has sent.
+struct other_build_type : message_type {
+    explicit other_build_type(recorded_type source) : recorded(std::move(source)) {
+        name = recorded.name;
+        hash = recorded.hash;
+        print = [](std::span<const std::byte> bytes) {
+            return std::to_string(bytes.size()) + " bytes of another build";
+        };
+        if (!recorded.layout) return;
+        layout = [](const message_type& self) -> const detail::message_layout& {
+            return static_cast<const other_build_type&>(self).recorded.layout.value();
+        };
+    }
+    recorded_type recorded;
+};
+
+/// Traces refer to the result, so it is never freed.
+const message_type* lasting_type(recorded_type type) {
+    const message_type* const own =
+        type.layout ? find_message_type(type.hash, *type.layout) : find_message_type(type.hash);
+    static auto& others = *new std::deque<other_build_type>;
+    return own != nullptr ? own : &others.emplace_back(std::move(type));
+}
+
+/// Finds out how the tape ends. Returns the part to replay: without the input that a cut has hit.
+std::pair<std::string_view, tape_end> playable_part(std::string_view tape) {
+    std::size_t complete_bytes = 0;
+    std::int64_t depth = 0;
+    for (unpacker items(tape); !items.rest().empty();) {
+        const tape_kind kind = items.item().kind;
+        if (kind == tape_kind::stopped) return {tape.substr(0, complete_bytes), tape_end::stopped};
+        if (kind == tape_kind::cut) return {tape.substr(0, complete_bytes), tape_end::cut};
+        if (kind == tape_kind::setup || kind == tape_kind::input) ++depth;
+        if (kind == tape_kind::end && --depth == 0)
+            complete_bytes = tape.size() - items.rest().size();
+    }
+    return {tape, depth == 0 ? tape_end::killed : tape_end::killed_in_input};
+}
+
+class node_player final : private port_tape {
+   public:
+    node_player(const application& app, std::string_view tape)
+        : app_(app),
+          setup_(setup_in(tape)),
+          host_(app, setup_.node, [](const std::string&) {}),
+          ports_(*this, {.envelopes = &envelopes_}) {
+        remember_name(setup_.node.name);
+        result_.id = node_id(setup_.node.name);
+        now_ = result_.start = time_point(duration(unpacker(tape).item().number));
+        const auto [part, end] = playable_part(tape);
+        items_ = unpacker(part);
+        result_.end = end;
+    }
+
+    played_node run() {
+        if (peek()) {
+            take();
+            start();
+        }
+        while (!is_over_ && peek()) apply_next();
+        halt();
+        node_.reset();
+        result_.last = now_;
+        return std::move(result_);
+    }
+
+   private:
+    // ---- the tape ----
+
+    /// The next item, after those that only define something.
+    const std::optional<tape_item>& peek() {
+        while (!next_ && !items_.rest().empty()) {
+            const tape_item item = items_.item();
+            if (item.kind == tape_kind::name) {
+                remember_name(item.bytes);
+            } else if (item.kind == tape_kind::type) {
+                types_.push_back(lasting_type(wire_value<recorded_type>(item.bytes)));
+            } else {
+                next_ = item;
+            }
+        }
+        return next_;
+    }
+    tape_item take() {
+        const tape_item item = std::exchange(next_, {}).value();
+        if (item.kind == tape_kind::time)
+            now_ = time_point(duration(now_.time_since_epoch().count() + item.number));
+        return item;
+    }
+    [[nodiscard]] bool is_next(tape_kind kind) { return peek() && peek()->kind == kind; }
+    [[nodiscard]] bool is_next(tape_kind kind, std::uint64_t call) {
+        return is_next(kind) && peek()->number == call;
+    }
+    /// A build with more or less logging may read the clock more or less often.
+    void skip_times() {
+        while (is_next(tape_kind::time)) take();
+    }
+
+    void halt() {
+        is_over_ = true;
+        if (node_) node_->stop();
+    }
+    /// The node has done `replayed`, and the next item is something else.
+    void diverge(const std::string& replayed) {
+        const tape_item item = peek().value();
+        const std::string recorded = item.kind == tape_kind::event ? summary_text(item.bytes)
+                                     : item.kind == tape_kind::end ? "(nothing)"
+                                                                   : "a call of a port";
+        result_.difference = {setup_.node.name + ", event " + std::to_string(ids_.size() + 1) +
+                                  " at " + format_ms(now_ - result_.start) + " after its start",
+                              recorded, replayed};
+        halt();
+    }
+
+    // ---- inputs ----
+
+    void start() {
+        node_ = running_node::make(result_.id, node_options_of(setup_, app_), ports_.all(),
+                                   make_overlay(host_.overlay(), setup_.self, setup_.incarnation),
+                                   stacks_);
+        node_->start_membership();
+        try {
+            host_.start(*node_);
+        } catch (const std::exception& error) {
+            result_.trace.append({event_kind::failure,
+                                  now_,
+                                  result_.id,
+                                  {},
+                                  nullptr,
+                                  {},
+                                  std::string("exception: ") + error.what()});
+        }
+        end_input();
+    }
+
+    void apply_next() {
+        count_progress();
+        if (!is_next(tape_kind::input)) refuse_tape();
+        const tape_item item = take();
+        if (depth_++ == 0) calls_ = 0;
+        apply(static_cast<tape_input>(item.number), unpacker(item.bytes));
+        --depth_;
+        end_input();
+    }
+
+    void end_input() {
+        if (is_over_) return;
+        skip_times();
+        if (!peek()) return halt();
+        if (!is_next(tape_kind::end)) return diverge("(nothing)");
+        take();
+    }
+
+    envelope_ptr envelope_in(unpacker fields) {
+        envelope_ptr message = envelopes_.make();
+        const std::uint64_t type = fields.number();
+        if (type >= types_.size()) refuse_tape();
+        message->type = types_[type];
+        unpack_envelope(fields.rest(), *message);
+        return message;
+    }
+
+    void apply(tape_input kind, unpacker fields) {
+        const std::uint64_t number = fields.number();
+        const std::string_view text = fields.bytes();
+        switch (kind) {
+            case tape_input::message:
+                return node_->deliver(envelope_in(fields));
+            case tape_input::local:
+                return node_->deliver_local(envelope_in(fields));
+            case tape_input::timer:
+                return node_->deliver_timer(envelope_in(fields));
+            case tape_input::loss:
+                return node_->lose(*envelope_in(fields), text);
+            case tape_input::peer:
+                return node_->hear(wire_value<peer_change>(text));
+            case tape_input::contact:
+                return node_->contact_known(std::string(text), node_id::from_bits(number));
+            case tape_input::incarnation:
+                return node_->live_on(number);
+            case tape_input::request:
+                return serve(*envelope_in(fields));
+            case tape_input::refuse_commands:
+                return host_.refuse_commands();
+            case tape_input::stop_in_order:
+                return node_->stop_in_order([] {});
+        }
+        refuse_tape();
+    }
+
+    void serve(const envelope& request) {
+        if (request.type == nullptr) refuse_tape();
+        auto served = serve_traced(host_, *node_, commands_, request, [](envelope_ptr) {});
+        if (served && served->invoked != event_id{}) result_.commands.push_back(std::move(served));
+    }
+
+    // ---- port_tape ----
+
+    std::string call(call_kind kind, const std::function<std::string()>&) override {
+        if (is_over_) return {};
+        const std::uint64_t number = ++calls_;
+        if (kind != call_kind::effect) skip_times();
+        while (!is_over_ && is_next(tape_kind::nested, number)) {
+            take();
+            if (peek()) apply_next();
+        }
+        if (is_over_) return {};
+        if (is_next(tape_kind::thrown, number)) throw std::runtime_error(std::string(take().bytes));
+        if (kind == call_kind::effect) return {};
+        if (is_next(tape_kind::answer, number)) return std::string(take().bytes);
+        if (peek()) diverge("another call of a port");
+        if (kind == call_kind::essential) halt();
+        return {};
+    }
+
+    time_point time(const std::function<time_point()>&) override {
+        if (!is_over_ && is_next(tape_kind::time)) take();
+        return now_;
+    }
+
+    /// Returns the recorded id, because the causes in later inputs refer to that.
+    event_id record(const trace_event& event) override {
+        if (is_over_) return {};
+        skip_times();
+        std::uint64_t step = 1;
+        if (peek()) {
+            if (!is_next(tape_kind::event) || peek()->bytes != event_summary(event)) {
+                diverge(
+                    std::string(to_text(event.kind)) + " " +
+                    (event.message != nullptr ? event.message->text() : std::string(event.text)));
+                return {};
+            }
+            step = take().number;
+        }
+        trace_event own = event;
+        const auto cause = std::ranges::lower_bound(ids_, event.cause.value);
+        const bool has_cause = cause != ids_.end() && *cause == event.cause.value;
+        own.cause = {has_cause ? static_cast<std::uint64_t>(cause - ids_.begin()) + 1 : 0};
+        result_.trace.append(own);
+        ids_.push_back((ids_.empty() ? 0 : ids_.back()) + step);
+        return {ids_.back()};
+    }
+
+    /// Gives served_command the ids of the replayed trace.
+    struct command_observer final : observer {
+        explicit command_observer(node_player& owner) : player(owner) {}
+        event_id record(const trace_event& event) override {
+            return {player.record(event) == event_id{} ? 0 : player.result_.trace.size()};
+        }
+        node_player& player;
+    };
+
+    const application& app_;
+    const recorded_setup setup_;
+    unpacker items_{{}};
+    std::optional<tape_item> next_;
+    std::vector<const message_type*> types_{nullptr};
+    std::vector<std::uint64_t> ids_;  // the recorded id of each event of the trace
+    time_point now_{};
+    std::uint64_t calls_ = 0;  // in the outermost input
+    std::size_t depth_ = 0;
+    bool is_over_ = false;
+    played_node result_;
+    command_observer commands_{*this};
+    envelope_pool envelopes_;
+    stack_pool stacks_;
+    hosted_application host_;
+    taped_ports ports_;
+    std::unique_ptr<running_node> node_;
+};
+
+}  // namespace
+
+recorded_setup setup_in(std::string_view tape) {
+    return wire_value<recorded_setup>(unpacker(tape).item().bytes);
+}
+
+played_node play(const application& app, std::string_view tape) {
+    return node_player(app, tape).run();
+}
+
+}  // namespace partita::cli
