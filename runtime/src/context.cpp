@@ -1,12 +1,16 @@
 #include <partita/runtime/context.hpp>
 
 #include <algorithm>
+#include <memory>
+#include <stdexcept>
 
 #include <partita/runtime/context_access.hpp>
+#include <partita/runtime/detail/delivery_stamp.hpp>
 #include <partita/runtime/fiber_context.hpp>
 #include <partita/runtime/membership.hpp>
 #include <partita/runtime/trial_resources.hpp>
 
+#include "broadcast/subscribers.hpp"
 #include "live_node.hpp"
 
 namespace partita {
@@ -74,19 +78,41 @@ envelope_ptr context::make_envelope(const message_type* type) {
 }
 
 void context::send_envelope(actor_id target, envelope_ptr&& message, const send_options& options) {
-    fiber_cell* const fiber = target.node == home_->id ? nullptr : cell_->as_fiber();
-    // Wait before sending, so that even a fiber's first message finds buffer space.
-    if (fiber != nullptr && home_->delivery) fiber->wait_for_space(*home_, target, options);
+    if (fiber_cell* const fiber = cell_->as_fiber())
+        return fiber->send(*home_, target, std::move(message), options);
     home_->send(cell_->id, target, std::move(message), options);
-    if (fiber != nullptr) fiber->wait_while_congested(*home_, target, options);
 }
 
+namespace {
+
+/// Passes a message to the node's first thread, for its tree or only its subscribers. A fiber first
+/// waits until `queue` has room.
+void start_here(detail::live_node& home, actor_cell& sender, envelope_ptr message, actor_id queue,
+                std::uint64_t topic) {
+    fiber_cell* const fiber = sender.as_fiber();
+    message->source = sender.id;
+    message->is_paced =
+        fiber != nullptr && fiber->wait_for_room(home, queue, {}, false, {}) == detail::room::free;
+    const std::uint64_t weight = weight_of(*message);
+    home.start_broadcast(std::move(message), topic, detail::is_runtime_address(queue));
+    if (fiber != nullptr) home.count_sent({queue, {}, sender.id.local}, weight);
+}
+
+void refuse_reliable_tree(const detail::live_node& home, const send_options& options) {
+    if (home.overlay->knows_all() || !home.is_reliable(options)) return;
+    throw std::logic_error(
+        "a reliable or causal message to all needs an overlay in which each node knows all "
+        "members; with partial views, broadcast or publish it with {.reliable = false}");
+}
+
+}  // namespace
+
 void context::broadcast_envelope(envelope_ptr message, const send_options& options) {
+    refuse_reliable_tree(*home_, options);
     if (!home_->overlay->knows_all()) {
-        message->source = cell_->id;
         message->destination = peer(node());
         message->channel = options.channel;
-        return home_->start_broadcast(std::move(message), 0);
+        return start_here(*home_, *cell_, std::move(message), {node(), 0}, 0);
     }
     const std::vector<node_id> all = members();
     for (const node_id each : all) {
@@ -96,12 +122,26 @@ void context::broadcast_envelope(envelope_ptr message, const send_options& optio
 
 void context::publish_envelope(std::string_view topic, envelope_ptr message,
                                const send_options& options) {
-    message->source = cell_->id;
+    refuse_reliable_tree(*home_, options);
+    const std::uint64_t hash = name_hash(topic);
     message->destination = local(topic);
     message->channel = options.channel;
-    home_->start_broadcast(std::move(message), name_hash(topic));
+    if (!home_->is_reliable(options))
+        return start_here(*home_, *cell_, std::move(message), {node(), 0}, hash);
+    const std::vector<node_id> all = members();
+    for (const node_id each : all) {
+        if (each == node()) continue;
+        envelope_ptr copy = home_->clone(*message);
+        auto stamp = std::make_shared<delivery_stamp>();
+        stamp->is_published = true;
+        copy->delivery = std::move(stamp);
+        send_envelope(detail::topic_address(each, hash), std::move(copy), options);
+    }
+    start_here(*home_, *cell_, std::move(message), detail::topic_address(node(), hash), hash);
 }
 void context::subscribe(std::string_view topic) {
+    if (!cell_->alive) return;
+    cell_->has_subscribed = true;
     home_->subscribe(cell_->id, name_hash(topic), true);
 }
 void context::unsubscribe(std::string_view topic) {
@@ -188,9 +228,9 @@ std::optional<time_point> fiber_context::deadline_after(std::optional<duration> 
 void fiber_context::sleep(duration time) { (void)wait({}, deadline_after(time)); }
 
 void fiber_context::ask(actor_id target, envelope_ptr&& question, std::uint64_t correlation,
-                        const send_options& options) {
+                        const send_options& options, std::optional<time_point> deadline) {
     question->correlation = correlation;
-    send_envelope(target, std::move(question), options);
+    static_cast<fiber_cell*>(cell_)->send(*home_, target, std::move(question), options, deadline);
 }
 
 std::uint64_t fiber_context::next_correlation(std::uint64_t count) {

@@ -17,8 +17,12 @@
 #include <partita/runtime/running_node.hpp>
 
 #include "actors/actor_table.hpp"
+#include "deadline_timer.hpp"
+#include "flow_control.hpp"
 #include "node_held.hpp"
 #include "node_links.hpp"
+#include "node_losses.hpp"
+#include "node_messages.hpp"
 #include "node_monitors.hpp"
 #include "node_peers.hpp"
 
@@ -26,12 +30,7 @@ namespace partita::detail {
 
 class broadcast_layer;
 class delivery_layer;
-
-/// The timer of a layer, set to the layer's earliest deadline.
-struct deadline_timer {
-    timer_id id;  ///< null if the timer is not running
-    time_point due;
-};
+class router;
 
 /// The only implementation of `node`. Handles the message path and the actor lifecycle, and
 /// delegates the rest to its components. Each trial allocates one per node; above 1,032 bytes,
@@ -50,6 +49,9 @@ class live_node final : public running_node {
         current_event = record(kind, &message, recipient, message.cause);
     }
     void drop(const envelope&, std::string_view reason) const;
+    /// Drops a message that the runtime cannot carry. Unless it will be repeated, that is also
+    /// counted and logged, and its sender is notified.
+    void lose(const envelope&, std::string_view reason, std::uint32_t tries = 0);
     /// Drops and reports a message that its actor cannot decode.
     void reject(const envelope&, decoding) const;
     /// Records a message as lost in a crash, even while stopping.
@@ -109,9 +111,33 @@ class live_node final : public running_node {
         answer->is_reply = true;
         send(sender, recipient.actor, std::move(answer));
     }
-    [[nodiscard]] bool is_reliable(const send_options&) const;
-    /// Broadcasts over a tree; see broadcast_layer::start.
-    void start_broadcast(envelope_ptr, std::uint64_t topic);
+    /// Sends a message of the runtime, which is neither repeated nor refused by a queue.
+    void send_own(const flow&, envelope_ptr&&);
+    template <described T>
+    void send_own(const flow& path, const T& message) {
+        send_own(path, encoded(message));
+    }
+    [[nodiscard]] bool is_reliable(const send_options& settings) const {
+        const channel_options& defaults = channels.of(settings.channel);
+        return settings.causal.value_or(defaults.causal) ||
+               settings.reliable.value_or(defaults.reliable);
+    }
+    /// Whether a sender that can wait may send now. A reply does not depend on a mailbox.
+    [[nodiscard]] room room_for(actor_id from, actor_id to, const send_options&,
+                                bool is_reply = false);
+    /// See flow_control::count. A node that sends little needs no flow control.
+    bool count_sent(const flow& path, std::uint64_t bytes) {
+        if (flows) return flows->count(path, bytes);
+        uncounted_bytes_ += bytes;
+        if (uncounted_bytes_ <= options.limits.window / 8) return true;
+        flows = std::make_unique<flow_control>(*this);
+        return flows->count(path, bytes);
+    }
+    /// Whether the queue at this local address is at most half full: that of an actor, of the
+    /// subscribers of a topic, or of the node's own broadcasts.
+    [[nodiscard]] bool has_room(actor_id);
+    /// Passes a message to local subscribers and, with `uses_tree`, to the other nodes.
+    void start_broadcast(envelope_ptr, std::uint64_t topic, bool uses_tree);
     void subscribe(actor_id, std::uint64_t topic, bool enable);
 
     // ---- steps of a message between nodes ----
@@ -126,10 +152,16 @@ class live_node final : public running_node {
     void await_route(envelope_ptr&&);
     void pass_receive_hooks(envelope_ptr&&);
     void receive(envelope_ptr&&, event_kind);
-    /// Passes a message that the delivery or broadcast layer has released to its actor.
+    /// Passes a message that a layer has released to its actor, on any thread, or its subscribers.
     void deliver_released(envelope_ptr&&);
+    void dispatch(envelope_ptr&&, event_kind);
+    /// Sends a message on that has waited for a route.
+    void resume(envelope_ptr&&);
 
     // ---- other nodes ----
+    /// Whether the node is connected, and messages go to it directly.
+    [[nodiscard]] bool is_neighbour(node_id) const;
+    [[nodiscard]] router& ensure_router();
     /// Called when the overlay's neighbours or connections change.
     void neighbours_changed();
     /// Requests a call of node_lost when the node goes down.
@@ -168,14 +200,14 @@ class live_node final : public running_node {
     [[nodiscard]] delivery_layer& ensure_delivery();
     [[nodiscard]] broadcast_layer& ensure_broadcast();
     void on_first_thread(const std::function<void(live_node&)>&);
+    void add_version(envelope&);
     void relay(envelope_ptr&&);
-    void learn_route(const envelope&);
-    void send_routable();
     void record_disposition(const envelope&, const disposition&) const;
     [[nodiscard]] bool handle_runtime_message(envelope&);
     void receive_stamped(envelope_ptr&&);
-    void dispatch(envelope_ptr&&, event_kind);
+    void deliver_to_layer(const envelope&);
 
+    std::uint64_t uncounted_bytes_ = 0;
     std::uint64_t last_correlation_ = 0;
     std::vector<ended_actor> ended_;  // until none of their code can be running
     std::uint32_t depth_ = 0;         // nesting depth of running actors
@@ -187,6 +219,10 @@ class live_node final : public running_node {
     actor_table actors;
     std::unique_ptr<delivery_layer> delivery;    ///< null until something needs it
     std::unique_ptr<broadcast_layer> broadcast;  ///< likewise
+    std::unique_ptr<router> routes;              ///< likewise
+    std::unique_ptr<flow_control> flows;         ///< likewise
+    std::unique_ptr<node_losses> losses;         ///< likewise
+    std::uint64_t mailbox_bytes = 0;             ///< of all fibers
     std::unique_ptr<node_links> links;           ///< likewise
     stack_pool& stacks;
     node_monitors monitors;

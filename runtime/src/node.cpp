@@ -7,6 +7,7 @@
 #include "delivery/layer.hpp"
 #include "live_node.hpp"
 #include "overlays/membership_actor.hpp"
+#include "routing/router.hpp"
 
 namespace partita {
 namespace {
@@ -103,17 +104,15 @@ void running_node::live_on(std::uint64_t incarnation) {
 }
 
 void running_node::lose(const envelope& message, std::string_view reason) {
-    live(*this).drop(message, reason);
-    const auto& report = live(*this).options.on_loss;
-    if (report) report(reason, std::string(message.type->name), 1);
+    live(*this).lose(message, reason);
 }
-std::uint64_t running_node::mailbox_bytes() const { return 0; }
+std::uint64_t running_node::mailbox_bytes() const { return live(*this).mailbox_bytes; }
 
 void running_node::stop() { live(*this).stopping = true; }
 void running_node::crash() {
     detail::live_node& self = live(*this);
     self.held.drop_in_crash();
-    if (self.broadcast) self.broadcast->routes.drop_in_crash();
+    if (self.routes) self.routes->drop_in_crash();
     stop();
 }
 

@@ -23,13 +23,16 @@ bool node_held::hold(envelope_ptr& message, const disposition& action) {
         it != lanes_.end() && !action.overtakable &&
         (it->second.until >= now || it->second.last != timer_id{} || !it->second.waiting.empty());
     if (action.ticket || (blocked && !it->second.waiting.empty())) {
-        if (waiting_ >= home_.options.mailbox_max) {
-            home_.drop(*message, "too many held back");
-            message.reset();
+        if (!message->is_paced && waiting_bytes_ > home_.options.limits.mailbox) {
+            home_.lose(*std::exchange(message, nullptr), "too many held back");
             return true;
         }
-        ++waiting_;
-        lanes_[key].waiting.push_back({std::move(message), action.ticket, due});
+        waiting_bytes_ += weight_of(*message);
+        waiting_envelope& entry = lanes_[key].waiting.emplace_back(
+            waiting_envelope{std::move(message), action.ticket, due});
+        if (!action.ticket) return true;
+        if (!tickets_) tickets_ = std::make_unique<std::map<std::uint64_t, ticket_holders>>();
+        (*tickets_)[*action.ticket][key].push_back(&entry);
         return true;
     }
     if (due == now && !blocked) {
@@ -60,19 +63,16 @@ void node_held::on_timer(const envelope& message) {
 }
 
 bool node_held::release(std::uint64_t ticket) {
-    bool found = false;
-    for (auto& [key, each] : lanes_) {
-        for (waiting_envelope& entry : each.waiting) {
-            if (entry.ticket != ticket) continue;
-            entry.ticket.reset();
-            found = true;
-        }
-        schedule_released(each);
+    if (!tickets_) return false;
+    const auto holders = tickets_->extract(ticket);
+    if (!holders) return false;
+    for (const auto& [key, entries] : holders.mapped()) {
+        for (waiting_envelope* const entry : entries) entry->ticket.reset();
+        const auto it = lanes_.find(key);
+        schedule_released(it->second);
+        if (key.own_lane != 0 && it->second.waiting.empty()) lanes_.erase(it);
     }
-    std::erase_if(lanes_, [](const auto& each) {
-        return each.first.own_lane != 0 && each.second.waiting.empty();
-    });
-    return found;
+    return true;
 }
 
 /// Schedules the leading messages that have no ticket. The lane stays occupied, so that a message
@@ -82,7 +82,7 @@ void node_held::schedule_released(lane& queue) {
     while (!queue.waiting.empty() && !queue.waiting.front().ticket) {
         waiting_envelope first = std::move(queue.waiting.front());
         queue.waiting.pop_front();
-        --waiting_;
+        waiting_bytes_ -= weight_of(*first.message);
         const bool overdue = queue.last != timer_id{} && queue.until < now;
         queue.until = std::max({queue.until, first.due, now});
         if (in_event_ && queue.until == now && !overdue) {
@@ -94,18 +94,16 @@ void node_held::schedule_released(lane& queue) {
 }
 
 envelope_ptr node_held::take_ready() {
-    if (ready_.empty()) {
-        in_event_ = false;
-        return nullptr;
-    }
-    envelope_ptr next = std::move(ready_.front());
-    ready_.erase(ready_.begin());
-    return next;
+    if (next_ready_ < ready_.size()) return std::move(ready_[next_ready_++]);
+    ready_.clear();
+    next_ready_ = 0;
+    in_event_ = false;
+    return nullptr;
 }
 
 void node_held::drop_in_crash() {
-    for (const envelope_ptr& each : ready_) home_.drop_in_crash(*each);
-    ready_.clear();
+    for (; next_ready_ < ready_.size(); ++next_ready_) home_.drop_in_crash(*ready_[next_ready_]);
+    tickets_.reset();
     for (const auto& [key, each] : lanes_) {
         for (const waiting_envelope& entry : each.waiting) home_.drop_in_crash(*entry.message);
     }

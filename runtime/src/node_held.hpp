@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -60,7 +61,11 @@ class node_held {
 
     live_node& home_;
     std::map<lane_key, lane> lanes_;
-    std::uint32_t waiting_ = 0;
+    /// The lanes that have messages with a ticket, and those messages.
+    using ticket_holders = std::map<lane_key, std::vector<waiting_envelope*>>;
+    std::unique_ptr<std::map<std::uint64_t, ticket_holders>> tickets_;
+    std::uint64_t waiting_bytes_ = 0;
+    std::uint32_t next_ready_ = 0;
     bool in_event_ = false;
     std::vector<envelope_ptr> ready_;  // usually empty; an empty deque would allocate
 };

@@ -57,8 +57,7 @@ void add_single_sender(const study_options& options, overlay_study& study) {
 
 void make_plumtree(const study_options& options) {
     constexpr std::size_t broadcasts = 50;
-    broadcast_options plain;
-    plain.shorter_by = 0;
+    const broadcast_options plain{.shorter_by = 0, .tree_each_root = false};  // as in the paper
     overlay_study study = study_of(options, "hyparview", plain);
     warm_up(study);
     add_single_sender(options, study);
@@ -76,7 +75,7 @@ void make_plumtree(const study_options& options) {
 /// 50 nodes crash in each of 100 cycles.
 void make_plumtree_churn(const study_options& options) {
     constexpr std::size_t cycles = 100;
-    overlay_study study = study_of(options, "hyparview");
+    overlay_study study = study_of(options, "hyparview", {.tree_each_root = false});
     warm_up(study);
     broadcast_sums all;
     const std::size_t nodes = study.up();

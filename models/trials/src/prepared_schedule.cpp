@@ -202,6 +202,9 @@ result<prepared_schedule> prepare(const application& application, const schedule
     output.latency = *parse_latency(output.settings.value("latency"));
     output.link = link_of(output.settings);
     output.seed = output.settings.number("seed");
+    output.limits = *parse_limits(output.settings.value("limits"), output.seed);
+    // As on real nodes, so that the queue of a relay holds several windows.
+    output.limits.window = output.limits.within(output.link.queue_bytes_max).window;
     output.refused = refused_excuses::in(input.application);
     output.checks_preconditions =
         has_preconditions(application) && output.settings.is(preconditions_parameter, "on");

@@ -41,6 +41,7 @@ struct prepared_schedule {
     std::vector<node_id> nodes;
     latency_model latency;
     link_model link;
+    queue_limits limits;
     std::uint64_t seed = 0;
     refused_excuses refused;
     overlay_factory overlay;                        // null: all are connected from the start

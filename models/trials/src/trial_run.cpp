@@ -226,6 +226,7 @@ class trial_run final : private venue, private trial_control {
         // A side trial may begin its leaps near the bound.
         options.events_max = events_max_of(schedule_) * (query.task != nullptr ? 2 : 1);
         options.pending_max = bounds.pending_max * bound_factor_of(schedule_);
+        options.node.limits = schedule_.limits;
         options.node.mailbox_max = bounds.mailbox_max;
         options.node.channels = schedule_.channels;
         options.overlay = schedule_.overlay;

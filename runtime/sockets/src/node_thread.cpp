@@ -84,9 +84,6 @@ void node_thread::run(const std::function<void(node&)>& start) {
     if (!has_custom_clock()) options.log = [this](const std::string& line) { group_.log(line); };
     options.delivery = group_.options.delivery;
     options.delivery.incarnation_assumed = 0;  // the transport reports incarnations
-    options.delivery.report_to_handlers = true;
-    options.delivery.outstanding_bytes_max =
-        std::min(options.delivery.outstanding_bytes_max, group_.options.limits.queue_bytes_max);
     options.delivery.message_bytes_max = static_cast<std::uint32_t>(
         std::min<std::size_t>(options.delivery.message_bytes_max,
                               group_.options.limits.frame_bytes_max - frame_front_bytes()));

@@ -1,9 +1,9 @@
 #include "actors/actor_cell.hpp"
 
+#include <algorithm>
 #include <exception>
 #include <utility>
 
-#include "delivery/layer.hpp"
 #include "live_node.hpp"
 
 namespace partita {
@@ -21,13 +21,7 @@ random_source& actor_cell::random(random_port& port) {
 
 namespace {
 
-/// Short relative to the time that a half-full queue takes to drain.
-constexpr duration backpressure_pause = std::chrono::milliseconds(1);
-
-/// Replies to request() are treated as ordinary messages.
-bool is_reply_to_call(const envelope& message) {
-    return message.is_reply && (message.correlation & detail::node_requests::correlation_bit) == 0;
-}
+using detail::is_reply_to_call;
 
 /// Runs an actor's user code. An exception is traced and ends the actor.
 template <typename Body>
@@ -63,6 +57,11 @@ void handler_cell::take(detail::live_node& home, envelope_ptr&& message, event_k
     if (answer == handling::other_layout) home.reject(*message, detail::decoding::other_layout);
 }
 
+void handler_cell::notify(detail::live_node& home, const undelivered& notice, std::uint64_t count) {
+    if (!body_->takes(message_type_of<undelivered>)) return;
+    for (; count > 0; --count) home.send_own({id}, notice);
+}
+
 fiber_cell::~fiber_cell() { alive = false; }
 
 inline void fiber_cell::run(detail::live_node& home) {
@@ -87,10 +86,7 @@ void fiber_cell::start(detail::live_node& home) {
 void fiber_cell::expect_replies(std::uint64_t first, std::uint64_t count) {
     replies_from_ = first;
     replies_expected_ = count;
-    if (count == 0 && std::exchange(has_queued_reply_, false)) {
-        std::erase_if(mailbox_,
-                      [](const waiting_envelope& each) { return is_reply_to_call(*each.message); });
-    }
+    if (count == 0 && std::exchange(has_queued_reply_, false)) mailbox_->drop_replies();
 }
 
 bool fiber_cell::matches(const detail::awaited& filter, const envelope& message) {
@@ -117,26 +113,56 @@ void fiber_cell::take(detail::live_node& home, envelope_ptr&& message, event_kin
         arrived_ = std::move(message);
         return run(home);
     }
+    enqueue(home, std::move(message), arrival);
+}
+
+detail::mailbox& fiber_cell::ensure_mailbox(detail::live_node& home) {
+    if (!mailbox_)
+        mailbox_ = std::make_unique<detail::mailbox>(*home.ports.envelopes, home.mailbox_bytes);
+    return *mailbox_;
+}
+
+void fiber_cell::enqueue(detail::live_node& home, envelope_ptr&& message, event_kind arrival) {
+    if (*message->type == message_type_of<undelivered> && message->source == home.address())
+        return add_notice(home, std::move(message), 1);
+    detail::mailbox& waiting = ensure_mailbox(home);
     if (is_reply_to_call(*message)) {
         if (message->correlation - replies_from_ >= replies_expected_)
             return home.drop(*message, "late reply");
         has_queued_reply_ = true;
     }
-    if (mailbox_.size() >= home.options.mailbox_max) {
+    if (waiting.size() >= home.options.mailbox_max) {
         home.drop(*message, "mailbox full");
-        return home.fail(*this, event_kind::bound, "mailbox bound");
+        return home.fail(*this, event_kind::bound, "mailbox_max");
     }
-    mailbox_.push_back({std::move(message), arrival});
+    // The actor has asked for its timers, replies and notices of exits, and nothing repeats them.
+    const bool is_requested = message->is_timer || message->is_reply ||
+                              *message->type == message_type_of<down> ||
+                              *message->type == message_type_of<exited>;
+    if (!message->is_paced && !is_requested && waiting.size() != 0 &&
+        waiting.bytes() + weight_of(*message) > home.options.limits.mailbox)
+        return home.lose(*message, "mailbox full");
+    waiting.add(std::move(message), arrival);
 }
 
-fiber_cell::waiting_envelope fiber_cell::take_from_mailbox(const detail::awaited& filter) {
-    for (auto it = mailbox_.begin(); it != mailbox_.end(); ++it) {
-        if (!matches(filter, *it->message)) continue;
-        waiting_envelope match = std::move(*it);
-        mailbox_.erase(it);
-        return match;
+void fiber_cell::add_notice(detail::live_node& home, envelope_ptr notice, std::uint64_t count) {
+    constexpr std::size_t different_max = 1'000;
+    if (ensure_mailbox(home).notices() >= different_max)
+        notice = home.encoded(undelivered{{}, {}, 0, "further losses"});
+    notice->source = home.address();
+    notice->destination = id;
+    notice->cause = home.current_event;
+    mailbox_->add_notice(std::move(notice), count);
+}
+
+/// Only a fiber that waits for a notice needs an event.
+void fiber_cell::notify(detail::live_node& home, const undelivered& notice, std::uint64_t count) {
+    envelope_ptr message = home.encoded(notice);
+    if (count != 0 && awaited_ != nullptr && matches(*awaited_, *message)) {
+        home.send_own({id}, notice);
+        --count;
     }
-    return {};
+    if (count != 0) add_notice(home, std::move(message), count);
 }
 
 // Inlined by force: see fiber::resume.
@@ -144,7 +170,7 @@ fiber_cell::waiting_envelope fiber_cell::take_from_mailbox(const detail::awaited
                                                             const detail::awaited& filter,
                                                             std::optional<time_point> deadline) {
     while (!alive) fiber_->suspend();  // ended by exit(): it is resumed only to be unwound
-    if (waiting_envelope match = take_from_mailbox(filter); match.message) {
+    if (auto match = mailbox_ ? mailbox_->take(filter) : detail::mailbox::entry{}; match.message) {
         home.record_delivery(*match.message, id, match.arrival);
         set_origin(*match.message);
         return std::move(match.message);
@@ -167,20 +193,40 @@ fiber_cell::waiting_envelope fiber_cell::take_from_mailbox(const detail::awaited
     return std::move(arrived_);
 }
 
-void fiber_cell::wait_for_space(detail::live_node& home, actor_id target,
-                                const send_options& options) {
-    if (!home.is_reliable(options)) return;
-    while (alive && home.delivery->is_half_full(target.node)) wait_for(home, backpressure_pause);
+detail::room fiber_cell::wait_for_room(detail::live_node& home, actor_id target,
+                                       const send_options& options, bool is_reply,
+                                       std::optional<time_point> deadline) {
+    for (duration waited{0};;) {
+        const detail::room state = home.room_for(id, target, options, is_reply);
+        if (state != detail::room::none || !alive) return state;
+        duration pause = detail::pause_after(waited);
+        if (deadline) pause = std::min(pause, *deadline - home.actor_clock->now());
+        if (pause <= duration{0}) return state;
+        wait_for(home, pause);
+        waited += pause;
+    }
 }
 
-void fiber_cell::wait_while_congested(detail::live_node& home, actor_id target,
-                                      const send_options& options) {
-    const auto hop = home.overlay->next_hop(target.node);
-    if (!hop) return;
-    const std::uint64_t partition_key = options.partition_key.value_or(id.local);
-    while (alive && home.ports.transport->fill_of(*hop, options.channel, partition_key).congested()) {
-        wait_for(home, backpressure_pause);
+void fiber_cell::send(detail::live_node& home, actor_id target, envelope_ptr&& message,
+                      const send_options& options, std::optional<time_point> deadline) {
+    const bool is_local = target.node == home.id;
+    // It would wait for itself.
+    if (is_local && home.find(target) == this)
+        return home.send(id, target, std::move(message), options);
+    const bool is_reply = message->is_reply;
+    const detail::room state = wait_for_room(home, target, options, is_reply, deadline);
+    if (state == detail::room::none && alive) {
+        message->source = id;
+        message->destination = target;
+        message->cause = home.current_event;
+        return home.lose(*message, "no room before the timeout");
     }
+    message->is_paced = state == detail::room::free;
+    const std::uint64_t weight = weight_of(*message);
+    home.send(id, target, std::move(message), options);
+    if (!is_reply && (is_local || !home.is_reliable(options)))
+        home.count_sent({target, options.channel, options.partition_key.value_or(id.local)},
+                        weight);
 }
 
 void fiber_cell::wait_for(detail::live_node& home, duration time) {

@@ -5,11 +5,14 @@
 #include <string>
 #include <vector>
 
+#include <partita/runtime/delivery.hpp>
 #include <partita/runtime/fiber_context.hpp>
 #include <partita/runtime/ports.hpp>
 #include <partita/runtime/prefetch.hpp>
 
 #include "actors/fiber.hpp"
+#include "actors/mailbox.hpp"
+#include "flow_control.hpp"
 
 namespace partita {
 namespace detail {
@@ -27,6 +30,8 @@ class actor_cell {
     virtual void start(detail::live_node&) = 0;
     /// Delivers an envelope and runs the actor until it waits again.
     virtual void take(detail::live_node&, envelope_ptr&&, event_kind) = 0;
+    /// Passes the notice to the actor `count` times, after the current event, if it takes such.
+    virtual void notify(detail::live_node&, const undelivered&, std::uint64_t count) = 0;
     /// Prefetches the memory that take() needs.
     virtual void expect(unsigned depth) const = 0;
     /// Null for a handler actor, which cannot wait.
@@ -38,6 +43,7 @@ class actor_cell {
     std::string name;
     std::uint64_t name_digest = 0;  // of the address by name; 0 = none
     bool alive = true;
+    bool has_subscribed = false;
     bool is_answer = false;  // the current message is a reply
     // Origin of the current message.
     actor_id sender;
@@ -59,6 +65,7 @@ class handler_cell final : public actor_cell {
     explicit handler_cell(std::unique_ptr<behaviour> body) : body_(std::move(body)) {}
     void start(detail::live_node&) override;
     void take(detail::live_node&, envelope_ptr&&, event_kind) override;
+    void notify(detail::live_node&, const undelivered&, std::uint64_t count) override;
     [[nodiscard]] const behaviour& body() const { return *body_; }
     void expect(unsigned depth) const override {
         if (depth == 0) return detail::prefetch(body_.get(), 1);
@@ -75,6 +82,7 @@ class fiber_cell final : public actor_cell {
     ~fiber_cell() override;
     void start(detail::live_node&) override;
     void take(detail::live_node&, envelope_ptr&&, event_kind) override;
+    void notify(detail::live_node&, const undelivered&, std::uint64_t count) override;
     void expect(unsigned depth) const override {
         if (depth == 0 && fiber_) fiber_->expect();
     }
@@ -83,12 +91,17 @@ class fiber_cell final : public actor_cell {
     /// Whether the caller is running on this actor's fiber.
     [[nodiscard]] bool runs_here() const { return fiber_ && fiber_->runs_here(); }
 
-    // The following four require runs_here().
+    [[nodiscard]] std::uint64_t mailbox_bytes() const { return mailbox_ ? mailbox_->bytes() : 0; }
 
-    /// Blocks before a send until a reliable message can be buffered. Requires: a delivery layer.
-    void wait_for_space(detail::live_node&, actor_id target, const send_options&);
-    /// Backpressure after a send. Messages of handlers are dropped instead when the queue is full.
-    void wait_while_congested(detail::live_node&, actor_id target, const send_options&);
+    // The following five require runs_here().
+
+    /// Waits for room, and sends. At the deadline, the message is lost instead.
+    void send(detail::live_node&, actor_id target, envelope_ptr&&, const send_options&,
+              std::optional<time_point> deadline = {});
+    /// Returns room::none only at the deadline, or if the actor has ended.
+    [[nodiscard]] detail::room wait_for_room(detail::live_node&, actor_id target,
+                                             const send_options&, bool is_reply,
+                                             std::optional<time_point> deadline);
     void wait_for(detail::live_node&, duration);
     /// Returns the first matching envelope, or null at the deadline.
     [[nodiscard]] envelope_ptr wait(detail::live_node&, const detail::awaited&,
@@ -98,16 +111,14 @@ class fiber_cell final : public actor_cell {
 
    private:
     [[nodiscard]] static bool matches(const detail::awaited&, const envelope&);
-    struct waiting_envelope {
-        envelope_ptr message;
-        event_kind arrival = event_kind::deliver;
-    };
-    [[nodiscard]] waiting_envelope take_from_mailbox(const detail::awaited&);
+    [[nodiscard]] detail::mailbox& ensure_mailbox(detail::live_node&);
+    void add_notice(detail::live_node&, envelope_ptr, std::uint64_t count);
+    void enqueue(detail::live_node&, envelope_ptr&&, event_kind);
     [[gnu::always_inline]] void run(detail::live_node&);  // see fiber::resume
 
     fiber_function body_;
     std::optional<detail::fiber> fiber_;
-    std::vector<waiting_envelope> mailbox_;
+    std::unique_ptr<detail::mailbox> mailbox_;  // null until a message has to wait
     std::uint64_t replies_from_ = 0;
     std::uint64_t replies_expected_ = 0;
     bool has_queued_reply_ = false;

@@ -2,41 +2,35 @@
 
 #include <algorithm>
 
+#include "broadcast/plumtree_stream.hpp"
 #include "containers.hpp"
 
 namespace partita {
-namespace {
 
-/// Far above the number of topics in real use. Bounds the damage of a faulty or malicious peer.
-constexpr std::size_t trees_max = 100'000;
+using detail::at_position;
+using detail::position_of;
+using detail::position_range;
+using detail::position_set;
 
-std::chrono::milliseconds age_at(time_point now, time_point sent_at) {
-    return std::chrono::floor<std::chrono::milliseconds>(std::max(now - sent_at, duration{0}));
-}
-
-/// Lists the ids in a set of (time, id).
-template <typename Retained>
-summary summary_of(const Retained& retained) {
-    summary result;
-    for (const auto& [time, id] : retained) result.kept.push_back(id);
-    return result;
-}
-
-}  // namespace
+plumtree::plumtree(const broadcast_options& options, std::uint64_t seed, const queue_limits& limits)
+    : options_(options), limits_(limits), random_(seed) {}
+plumtree::plumtree(plumtree&&) noexcept = default;
+plumtree& plumtree::operator=(plumtree&&) noexcept = default;
+plumtree::~plumtree() = default;
 
 // ---- neighbours --------------------------------------------------------------------------------
 
 void plumtree::found(node_id neighbour) {
     const bool is_new = detail::set_listed(neighbours_, neighbour, true);
-    if (is_new && !retained_.empty()) emit(neighbour, summary_of(retained_));
+    if (is_new && !holding_.empty()) emit(neighbour, summarize());
 }
 
 void plumtree::lost(node_id neighbour) {
     std::erase(neighbours_, neighbour);
     for (auto& [id, tree] : trees_) std::erase(tree.lazy, neighbour);
-    for (auto& [id, each] : missing_) {
-        std::erase_if(each.announced,
-                      [&](const announcement& item) { return item.sender == neighbour; });
+    for (auto& [id, each] : streams_) {
+        std::erase_if(each->announcers,
+                      [&](const stream::announcer& other) { return other.id == neighbour; });
     }
 }
 
@@ -50,20 +44,12 @@ void plumtree::make_eager(node_id neighbour, const tree_id& id) {
 }
 
 void plumtree::make_lazy(node_id neighbour, const tree_id& id) {
-    if (trees_.size() >= trees_max && !trees_.contains(id)) return;
     std::vector<node_id>& lazy = trees_[id].lazy;
     if (!detail::contains(lazy, neighbour)) lazy.push_back(neighbour);
 }
 
 void plumtree::touch(const tree_id& id, time_point now) {
     if (const auto it = trees_.find(id); it != trees_.end()) it->second.used = now;
-}
-
-/// An expired topic floods once when it is used again. Trees without a topic never expire.
-void plumtree::forget_unused_trees(time_point now) {
-    std::erase_if(trees_, [&](const auto& each) {
-        return each.first.topic != 0 && later(each.second.used, 10 * options_.kept_for) <= now;
-    });
 }
 
 void plumtree::prune_link(node_id neighbour, const tree_id& tree) {
@@ -80,8 +66,14 @@ bool plumtree::is_needed(const tree_id& tree, node_id except) const {
         neighbours_, [&](node_id each) { return each != except && is_eager(each, tree); });
 }
 
-void plumtree::subscribe(std::uint64_t topic) {
-    subscribed_.insert(topic);
+void plumtree::subscribe(std::uint64_t topic, time_point now) {
+    if (!subscribed_.insert(topic).second) return;
+    for (auto it = streams_.lower_bound({{}, 0, topic});
+         it != streams_.end() && it->first.topic == topic; ++it) {
+        stream& each = *it->second;
+        each.accounted_end = 0;
+        if (!each.announcers.empty() && !each.due) set_due(each, later(now, options_.graft_after));
+    }
     for (auto it = trees_.lower_bound({topic, {}}); it != trees_.end() && it->first.topic == topic;
          ++it) {
         rejoin(it->first);
@@ -102,200 +94,187 @@ void plumtree::rejoin(const tree_id& tree) {
 
 // ---- messages ----------------------------------------------------------------------------------
 
+plumtree::stream& plumtree::stream_of(const broadcast_id& id, time_point now) {
+    const broadcast_id key = at_position(id, 0);
+    std::unique_ptr<stream>& slot = streams_[key];
+    if (!slot) slot = std::make_unique<stream>(stream{.id = key});
+    slot->used = now;
+    return *slot;
+}
+
 void plumtree::start(const broadcast_id& id, broadcast_content_ptr content, time_point now) {
-    store(id, {id.root, 0, std::move(content), now}, now);
+    store(stream_of(id, now), id, {id.root, 0, std::move(content), now}, now);
     touch(tree_of(id), now);
+    forget_old(now);
+}
+
+void plumtree::on_duplicate(node_id sender, const stream& source, const broadcast_id& id) {
+    const tree_id tree = tree_of(id);
+    if (const auto first = source.kept.find(position_of(id)); first != source.kept.end()) {
+        // A network duplicate does not indicate a redundant link.
+        if (first->second.from == sender) return;
+        // The first copy was on its way when its link was pruned, so this link is the only one.
+        const bool is_only = !is_eager(first->second.from, tree) && is_eager(sender, tree);
+        if (options_.tree_each_root && is_only) return;
+    }
+    prune_link(sender, tree);
 }
 
 bool plumtree::take(node_id sender, const push& body, time_point now) {
     found(sender);  // it may be a one-sided neighbour
-    if (const auto it = messages_.find(body.id); it != messages_.end()) {
-        // A network duplicate does not indicate a redundant link.
-        if (it->second.from == sender) return false;
-        prune_link(sender, tree_of(body.id));
-        touch(tree_of(body.id), now);
+    const tree_id tree = tree_of(body.id);
+    stream& source = stream_of(body.id, now);
+    if (boost::icl::contains(source.seen, position_of(body.id))) {
+        on_duplicate(sender, source, body.id);
+        touch(tree, now);
         return false;
     }
-    // Too old, as after a pause: it may have been delivered and forgotten.
-    if (body.age >= 2 * options_.kept_for) return false;
-    const auto expired = expired_.find({body.id.root, body.id.number >> 32});
-    if (expired != expired_.end() && body.id.number <= expired->second) return false;
-    const tree_id tree = tree_of(body.id);
-    make_eager(sender, tree);
+    // Too old, as after a pause: an earlier incarnation may have delivered it long ago.
+    if (body.age >= 2 * options_.kept_for && source.pinned_until <= now) return false;
+    // In a burst, each of two links brings some messages first. Following them would prune both.
+    const bool is_pruned = options_.tree_each_root && !is_eager(sender, tree);
+    if (is_pruned) {
+        emit(sender, prune{tree});
+    } else {
+        make_eager(sender, tree);
+    }
     const message entry{sender, body.round, body.content, now - body.age};
-    shorten_path(body.id, entry);
-    if (const auto it = missing_.find(body.id); it != missing_.end()) forget_missing(it);
-    store(body.id, entry, now);
-    if (const auto it = trees_.find(tree); it != trees_.end()) it->second.former_parent = {};
-    if (!is_needed(tree, sender)) {
+    shorten_path(source, body.id, entry);
+    on_arrival(source, body.id, now);
+    store(source, body.id, entry, now);
+    if (const auto it = trees_.find(tree); !is_pruned && it != trees_.end())
+        it->second.former_parent = {};
+    if (!is_pruned && !is_needed(tree, sender)) {
         prune_link(sender, tree);
-        if (const auto it = trees_.find(tree); it != trees_.end())
-            it->second.former_parent = sender;
+        trees_.at(tree).former_parent = sender;
     }
     touch(tree, now);
+    forget_old(now);
     return true;
 }
 
-void plumtree::store(const broadcast_id& id, const message& entry, time_point now) {
-    forget_old(now);
-    if (retained_.empty()) compare_at_ = later(now, options_.compare_every);
-    messages_.emplace(id, entry);
-    if (entry.content->lasts) {
-        retained_.emplace(entry.created, id);
-    } else {
-        forgotten_.emplace(later(now, 2 * options_.kept_for), id);
-    }
-    forward(id, entry, now);
-}
-
-void plumtree::forward(const broadcast_id& id, const message& entry, time_point now) {
+void plumtree::store(stream& target, const broadcast_id& id, message entry, time_point now) {
+    const std::uint64_t position = position_of(id);
+    if (holding_.empty()) compare_at_ = later(now, options_.compare_every);
+    if (target.kept.empty()) holding_.insert(target.id);
+    if (target.accounted_end == 0) target.accounted_end = position;
+    target.seen += position;
+    target.kept_positions += position;
+    kept_bytes_ += weight_of(entry.content->payload);
+    (position < target.confirmed_end ? confirmed_ : unconfirmed_).emplace(entry.kept_since, id);
     for (const node_id each : neighbours_) {
         if (each == entry.from) continue;
         if (is_eager(each, tree_of(id))) {
-            emit(each, push{id, entry.round + 1, entry.content, age_at(now, entry.created)});
+            send(each, id, entry, now);
         } else {
-            emit(each, i_have{id, entry.round + 1});
+            emit(each, i_have{{id}, entry.round + 1});
         }
     }
+    target.kept.emplace_hint(target.kept.end(), position, std::move(entry));
+}
+
+void plumtree::send(node_id peer, const broadcast_id& id, const message& entry, time_point now) {
+    const duration age = std::max(now - entry.created, duration{0});
+    emit(peer, push{id, entry.round + 1, entry.content,
+                    std::chrono::floor<std::chrono::milliseconds>(age)});
 }
 
 /// Section 3.8 of the paper.
-void plumtree::shorten_path(const broadcast_id& id, const message& entry) {
-    const auto it = missing_.find(id);
+void plumtree::shorten_path(const stream& source, const broadcast_id& id, const message& entry) {
     const std::uint32_t saving = options_.shorter_by;
-    if (saving == 0 || entry.round < saving || it == missing_.end()) return;
-    for (const announcement& each : it->second.announced) {
-        if (each.sender == entry.from || each.round > entry.round - saving) continue;
-        const tree_id tree = tree_of(id);
-        make_eager(each.sender, tree);
-        emit(each.sender, graft{tree, {}});
+    if (saving == 0 || entry.round < saving) return;
+    const tree_id tree = tree_of(id);
+    for (const stream::announcer& each : source.announcers) {
+        if (each.id == entry.from || each.round > entry.round - saving) continue;
+        if (!boost::icl::contains(each.positions, position_of(id))) continue;
+        if (options_.tree_each_root && !is_eager(entry.from, tree)) return;  // it was replaced
+        make_eager(each.id, tree);
+        emit(each.id, graft{tree, {}});
         return prune_link(entry.from, tree);
     }
-}
-
-void plumtree::forget_old(time_point now) {
-    while (!retained_.empty() && (retained_.size() >= options_.kept_most ||
-                                  later(retained_.begin()->first, options_.kept_for) <= now)) {
-        const auto [sent_at, id] = *retained_.begin();
-        messages_.at(id).content.reset();
-        forgotten_.emplace(later(sent_at, 5 * options_.kept_for), id);
-        retained_.erase(retained_.begin());
-    }
-    // Ids outlive their content, because peers may still announce it, especially one that was
-    // paused for minutes.
-    while (!forgotten_.empty() && forgotten_.begin()->first <= now) {
-        const broadcast_id& id = forgotten_.begin()->second;
-        std::uint64_t& highest = expired_[{id.root, id.number >> 32}];
-        highest = std::max(highest, id.number);
-        messages_.erase(id);
-        forgotten_.erase(forgotten_.begin());
-    }
-}
-
-std::optional<node_id> plumtree::way_to(node_id root) const {
-    const auto next = messages_.upper_bound({root, UINT64_MAX, UINT64_MAX});
-    if (next == messages_.begin()) return std::nullopt;
-    const auto& [id, last] = *std::prev(next);
-    const bool is_neighbour = id.root == root && std::ranges::binary_search(neighbours_, last.from);
-    return is_neighbour ? std::optional(last.from) : std::nullopt;
 }
 
 // ---- control messages --------------------------------------------------------------------------
 
 void plumtree::hear(node_id sender, const i_have& body, time_point now) {
-    const auto tree = trees_.find(tree_of(body.id));
-    const bool has_left = tree != trees_.end() && tree->second.former_parent != node_id{};
-    if (has_left || messages_.contains(body.id)) return;
-    const auto count = announced_by_.find(sender);
-    const bool over_limit = count != announced_by_.end() && count->second >= options_.kept_most;
-    if (over_limit && !missing_.contains(body.id)) return;
-    const auto [slot, first] = missing_.try_emplace(body.id);
-    missing& entry = slot->second;
-    if (first) {
-        entry.first = sender;
-        ++announced_by_[sender];
-        entry.due = later(now, options_.graft_after);
-        entry.until = later(now, options_.kept_for);
-        entry.pause = options_.graft_again;
-    }
-    if (!detail::contains(entry.announced, sender, &announcement::sender))
-        entry.announced.push_back({sender, body.round});
+    announce(sender, body, now);
+    forget_unused(now);
 }
 
 void plumtree::hear(node_id sender, const graft& body, time_point now) {
+    found(sender);
     make_eager(sender, body.tree);
     rejoin(body.tree);
-    if (!body.wanted) return;
-    const auto it = messages_.find(*body.wanted);
-    if (it == messages_.end() || !it->second.content) return;
-    const message& entry = it->second;
-    emit(sender, push{it->first, entry.round + 1, entry.content, age_at(now, entry.created)});
+    std::uint64_t bytes = 0;  // the neighbour asks again for the rest
+    for (const broadcast_range& each : body.wanted) {
+        const auto it = streams_.find(at_position(each.first, 0));
+        if (it == streams_.end()) continue;
+        stream& source = *it->second;
+        const position_range wanted = detail::positions_of(each);
+        for (auto entry = source.kept.lower_bound(wanted.lower());
+             entry != source.kept.end() && entry->first < wanted.upper() && bytes <= limits_.window;
+             ++entry) {
+            send(sender, at_position(source.id, entry->first), entry->second, now);
+            bytes += weight_of(entry->second.content->payload);
+        }
+        // This node may have only passed the announcement on.
+        if (!source.announcers.empty() && !source.due) set_due(source, now);
+    }
 }
 
 void plumtree::hear(node_id sender, const prune& body, time_point now) {
     make_lazy(sender, body.tree);
     touch(body.tree, now);
+    forget_unused(now);
+}
+
+summary plumtree::summarize() const {
+    summary result;
+    for (const broadcast_id& each : holding_)
+        detail::append_ranges(result.kept, each, streams_.at(each)->kept_positions);
+    return result;
 }
 
 void plumtree::hear(node_id sender, const summary& body, time_point now) {
-    for (const broadcast_id& each : body.kept) hear(sender, i_have{each, UINT32_MAX}, now);
-    std::vector<broadcast_id> remote = body.kept;
-    std::ranges::sort(remote);
-    for (const auto& [time, id] : retained_) {
-        if (std::ranges::binary_search(remote, id)) continue;
-        emit(sender, i_have{id, messages_.at(id).round + 1});
+    std::map<broadcast_id, position_set> remote;
+    for (const broadcast_range& each : body.kept) {
+        announce(sender, {each, UINT32_MAX}, now);
+        remote[at_position(each.first, 0)] += detail::positions_of(each);
     }
+    for (const broadcast_id& id : holding_) {
+        const stream& source = *streams_.at(id);
+        std::vector<broadcast_range> lacking;
+        detail::append_ranges(lacking, id, source.kept_positions - remote[id]);
+        for (const broadcast_range& each : lacking)
+            emit(sender, i_have{each, source.kept.at(position_of(each.first)).round + 1});
+    }
+    forget_unused(now);
 }
 
 // ---- time --------------------------------------------------------------------------------------
 
-/// Asks the announcers in turn, with back-off, because a request or reply may be lost.
-void plumtree::request(const broadcast_id& id, missing& entry, time_point now) {
-    const node_id peer = entry.announced.front().sender;
-    std::rotate(entry.announced.begin(), entry.announced.begin() + 1, entry.announced.end());
-    entry.due = later(now, entry.pause);
-    if (++entry.requests % entry.announced.size() == 0)
-        entry.pause = std::min(2 * entry.pause, options_.compare_every / 2);
-    make_eager(peer, tree_of(id));
-    emit(peer, graft{tree_of(id), id});
-}
-
-plumtree::missing_map::iterator plumtree::forget_missing(missing_map::iterator slot) {
-    const auto count = announced_by_.find(slot->second.first);
-    if (--count->second == 0) announced_by_.erase(count);
-    return missing_.erase(slot);
-}
-
 void plumtree::tick(time_point now) {
-    for (auto it = missing_.begin(); it != missing_.end();) {
-        missing& each = it->second;
-        if (each.due > now) {
-            ++it;
-        } else if (each.announced.empty() || each.until <= now) {
-            it = forget_missing(it);  // a later summary will announce it again
-        } else {
-            request(it->first, each, now);
-            ++it;
-        }
-    }
+    std::vector<broadcast_id> due;
+    for (auto it = repairs_.begin(); it != repairs_.end() && it->first <= now; ++it)
+        due.push_back(it->second);
+    for (const broadcast_id& each : due) repair(*streams_.at(each), now);
     forget_old(now);
-    if (retained_.empty() || compare_at_ > now) return;
+    if (holding_.empty() || compare_at_ > now) return;
     compare_at_ = later(now, options_.compare_every);
-    forget_unused_trees(now);
     if (neighbours_.empty()) return;
     // Round-robin, so that each neighbour gets a summary while a message is retained.
     if (last_compared_ == node_id{})
         last_compared_ = neighbours_[random_.below(neighbours_.size())];
     const auto next = std::ranges::upper_bound(neighbours_, last_compared_);
     last_compared_ = next == neighbours_.end() ? neighbours_.front() : *next;
-    emit(last_compared_, summary_of(retained_));
+    emit(last_compared_, summarize());
 }
 
 std::optional<time_point> plumtree::next_due() const {
     std::optional<time_point> first;
-    if (!retained_.empty()) first = compare_at_;
-    for (const auto& [id, each] : missing_) first = std::min(first.value_or(each.due), each.due);
-    return first;
+    if (!holding_.empty()) first = compare_at_;
+    if (repairs_.empty()) return first;
+    return std::min(first.value_or(time_point::max()), repairs_.begin()->first);
 }
 
 }  // namespace partita

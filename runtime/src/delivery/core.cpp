@@ -5,15 +5,16 @@
 namespace partita::detail {
 
 delivery_core::delivery_core(const delivery_end& self, std::uint64_t incarnation,
-                             const delivery_options& options)
+                             const delivery_options& options, const queue_limits& limits)
     : self_(self),
       incarnation_(incarnation),
       options_(options),
-      receiver_(self.node, incarnation, options),
+      limits_(limits),
+      receiver_(self.node, incarnation, options, limits),
       causal_(self.node, incarnation) {}
 
 delivery_core::peer& delivery_core::peer_of(node_id id) {
-    const auto [slot, is_new] = peers_.try_emplace(id, options_);
+    const auto [slot, is_new] = peers_.try_emplace(id, options_, limits_);
     if (const auto latest = incarnations_.find(id); is_new && latest != incarnations_.end()) {
         (void)slot->second.sender.destination_started(latest->second, {});
     }
@@ -33,7 +34,9 @@ void delivery_core::refresh(node_id id, peer& state) {
 }
 
 void delivery_core::apply_changes(node_id id, peer& state, reliable_sender::changes&& changes) {
-    for (const std::uint64_t sequence : changes.again) effects_.again.push_back({id, sequence});
+    changed_.insert(id);
+    for (const reliable_sender::transmission& each : changes.again)
+        effects_.again.push_back({{id, each.sequence}, each.echo, each.is_probe});
     for (const std::uint64_t sequence : changes.reached) {
         effects_.reached.push_back({id, sequence});
         const auto past = state.pasts.find(sequence);
@@ -48,24 +51,39 @@ void delivery_core::apply_changes(node_id id, peer& state, reliable_sender::chan
     refresh(id, state);
 }
 
-std::optional<std::uint64_t> delivery_core::send(node_id target, const delivery_lane& lane,
-                                                 bool causal, time_point now) {
+std::uint64_t delivery_core::send(node_id target, const outgoing& message, time_point now) {
     peer& state = peer_of(target);
-    if (state.sender.full()) return std::nullopt;
-    std::vector<causal_row> past;
-    if (causal) past = causal_.past();
-    const std::uint64_t sequence = state.sender.add(lane, causal, now);
-    if (causal) state.pasts.emplace(sequence, std::move(past));
-    refresh(target, state);
+    const std::uint64_t sequence = state.sender.add(message, now);
+    if (message.causal) state.pasts.emplace(sequence, causal_.past());
+    apply_changes(target, state, {});
     return sequence;
 }
 
-std::shared_ptr<const delivery_stamp> delivery_core::stamp_of(const sent_id& id) const {
+std::optional<sent_id> delivery_core::next_to_send(
+    const std::function<bool(const sent_id&)>& has_room, time_point now) {
+    while (!changed_.empty()) {
+        const node_id id = *changed_.begin();
+        peer& state = peers_.at(id);
+        const std::uint64_t sequence = state.sender.next_to_send(
+            [&](std::uint64_t each) {
+                return has_room({id, each});
+            },
+            now);
+        if (sequence != 0) return sent_id{id, sequence};
+        changed_.erase(id);
+        refresh(id, state);
+    }
+    return std::nullopt;
+}
+
+std::shared_ptr<delivery_stamp> delivery_core::stamp_of(const transmission& copy) const {
+    const sent_id& id = copy.id;
     const peer& state = peers_.at(id.to);
     auto stamp = std::make_shared<delivery_stamp>();
     stamp->incarnation = incarnation_;
     stamp->thread = self_.thread;
-    stamp->destination_incarnation = state.sender.incarnation_of(id.sequence);
+    stamp->destination_incarnation = state.sender.incarnation();
+    stamp->echo = copy.echo;
     stamp->sequence = id.sequence;
     stamp->after = state.sender.before(id.sequence);
     stamp->floor = state.sender.floor();
@@ -74,12 +92,18 @@ std::shared_ptr<const delivery_stamp> delivery_core::stamp_of(const sent_id& id)
     return stamp;
 }
 
-void delivery_core::acknowledged(node_id source, const acknowledgement& answer, time_point now) {
+void delivery_core::acknowledged(node_id source, const acknowledgement& answer,
+                                 std::uint64_t channel, std::uint64_t echo, time_point now) {
     // Sequence numbers of another incarnation refer to different messages.
     if (answer.sender_incarnation != incarnation_) return;
     peer& state = peer_of(source);
-    apply_changes(source, state, state.sender.acknowledged(answer, now));
+    apply_changes(source, state, state.sender.acknowledged(answer, channel, echo, now));
     node_started(source, answer.incarnation, now);
+}
+
+void delivery_core::heard_from(node_id node, bool is_answer, time_point now) {
+    if (!is_answer) return receiver_.heard(node, now);
+    if (const auto it = peers_.find(node); it != peers_.end()) it->second.sender.heard(now);
 }
 
 void delivery_core::reconnected(node_id node, std::uint64_t incarnation, time_point now) {
@@ -115,8 +139,9 @@ void delivery_core::node_started(node_id node, std::uint64_t incarnation, time_p
 }
 
 arrival delivery_core::arrive(const delivery_end& source,
-                              const reliable_receiver::stamp_pointer& stamp, time_point now) {
-    const arrival result = receiver_.arrive(source, stamp, now);
+                              const reliable_receiver::stamp_pointer& stamp, time_point now,
+                              bool is_probe) {
+    const arrival result = receiver_.arrive(source, stamp, now, is_probe);
     if (result == arrival::malformed) return result;
     node_started(source.node, stamp->incarnation, now);
     if (!stamp->causal) return result;
@@ -136,11 +161,11 @@ std::optional<stamped_id> delivery_core::next_ready() {
 
 void delivery_core::tick(time_point now) {
     receiver_.tick(now);
-    while (!deadlines_.empty() && deadlines_.begin()->first <= now) {
-        const node_id id = deadlines_.begin()->second;
-        peer& state = peers_.at(id);
-        apply_changes(id, state, state.sender.tick(now));
-    }
+    // A sender stays due until next_to_send() has looked at its full mailboxes again.
+    std::vector<node_id> due;
+    for (auto it = deadlines_.begin(); it != deadlines_.end() && it->first <= now; ++it)
+        due.push_back(it->second);
+    for (const node_id id : due) apply_changes(id, peers_.at(id), peers_.at(id).sender.tick(now));
 }
 
 std::optional<time_point> delivery_core::next_due() const {
@@ -162,9 +187,9 @@ std::size_t delivery_core::outstanding() const {
     return sum;
 }
 
-std::size_t delivery_core::outstanding(node_id target) const {
+const reliable_sender* delivery_core::sender_to(node_id target) const {
     const auto it = peers_.find(target);
-    return it == peers_.end() ? 0 : it->second.sender.outstanding();
+    return it == peers_.end() ? nullptr : &it->second.sender;
 }
 
 }  // namespace partita::detail

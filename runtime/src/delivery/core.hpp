@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -30,27 +31,40 @@ class delivery_core {
         std::uint32_t tries = 0;
         loss why = loss::unanswered;
     };
+    struct transmission {
+        sent_id id;
+        std::uint64_t echo = 0;  // 0: the first one
+        bool is_probe = false;
+    };
     struct effects {
-        std::vector<sent_id> again;    // to be sent again, with a new stamp
+        std::vector<transmission> again;
         std::vector<sent_id> reached;  // acknowledged; to be discarded
         std::vector<given_up> lost;
         std::vector<reliable_receiver::abandoned> abandoned;
     };
 
-    delivery_core(const delivery_end& self, std::uint64_t incarnation, const delivery_options&);
+    delivery_core(const delivery_end& self, std::uint64_t incarnation, const delivery_options&,
+                  const queue_limits&);
 
-    /// Assigns the next sequence number, or returns nullopt if too many are unacknowledged.
-    [[nodiscard]] std::optional<std::uint64_t> send(node_id target, const delivery_lane&,
-                                                    bool causal, time_point now);
-    /// The stamp for the next transmission of an outstanding message.
-    [[nodiscard]] std::shared_ptr<const delivery_stamp> stamp_of(const sent_id&) const;
-    void acknowledged(node_id source, const acknowledgement&, time_point now);
+    /// Assigns the next sequence number. The message waits for next_to_send().
+    [[nodiscard]] std::uint64_t send(node_id target, const outgoing&, time_point now);
+    /// Returns a message for its first transmission. Call until there is none, after the effects.
+    [[nodiscard]] std::optional<sent_id> next_to_send(
+        const std::function<bool(const sent_id&)>& has_room, time_point now);
+    /// The stamp for a transmission of an outstanding message.
+    [[nodiscard]] std::shared_ptr<delivery_stamp> stamp_of(const transmission&) const;
+    /// See reliable_sender::acknowledged.
+    void acknowledged(node_id source, const acknowledgement&, std::uint64_t channel,
+                      std::uint64_t echo, time_point now);
+    /// The node has asked this one for room or, with `is_answer`, has answered such a question.
+    void heard_from(node_id, bool is_answer, time_point now);
     void reconnected(node_id, std::uint64_t incarnation, time_point now);
     /// Adopts a later incarnation and resends outstanding messages under it. Keeps receiver state.
     void live_on(std::uint64_t incarnation, time_point now);
 
     [[nodiscard]] arrival arrive(const delivery_end& source,
-                                 const reliable_receiver::stamp_pointer&, time_point now);
+                                 const reliable_receiver::stamp_pointer&, time_point now,
+                                 bool is_probe = false);
     void may_hold(bool has_room) { receiver_.may_hold(has_room); }
     [[nodiscard]] std::optional<stamped_id> next_ready();
 
@@ -64,11 +78,13 @@ class delivery_core {
     [[nodiscard]] std::size_t held() const { return receiver_.held(); }
     [[nodiscard]] std::size_t gaps() const { return receiver_.gaps(); }
     [[nodiscard]] std::size_t outstanding() const;
-    [[nodiscard]] std::size_t outstanding(node_id target) const;
+    /// Null if nothing was ever sent to that node.
+    [[nodiscard]] const reliable_sender* sender_to(node_id) const;
 
    private:
     struct peer {
-        explicit peer(const delivery_options& options) : sender(options) {}
+        peer(const delivery_options& options, const queue_limits& limits)
+            : sender(options, limits) {}
         reliable_sender sender;
         std::map<std::uint64_t, std::vector<causal_row>> pasts;  // of outstanding causal messages
         std::optional<time_point> due;
@@ -81,8 +97,10 @@ class delivery_core {
     delivery_end self_;
     std::uint64_t incarnation_;
     delivery_options options_;
+    queue_limits limits_;
     std::map<node_id, peer> peers_;
     std::set<std::pair<time_point, node_id>> deadlines_;  // of the peers
+    std::set<node_id> changed_;                           // peers that may have something to send
     std::map<node_id, std::uint64_t> incarnations_;
     reliable_receiver receiver_;
     causal_order causal_;

@@ -13,6 +13,14 @@ namespace {
 /// The layer's own timer.
 struct delivery_due {};
 PARTITA_MESSAGE(delivery_due)
+/// Asks whether the message with its stamp has arrived.
+struct delivery_probe {};
+PARTITA_MESSAGE(delivery_probe)
+
+/// A reply has a caller that waits for it, and the runtime's reports do not enter a mailbox.
+bool needs_room(const envelope& message) {
+    return !message.is_reply && !is_runtime_address(message.source);
+}
 
 /// Whether `claim` is a plausible incarnation for a peer, given this node's `own` and the peer's
 /// `latest` known one (0: none). Incarnations count from 1 or are microseconds since 1970, and a
@@ -50,114 +58,121 @@ std::string_view why_abandoned(reliable_receiver::reason reason) {
                                                          : "waited too long";
 }
 
-std::string why_lost(const delivery_core::given_up& failure) {
-    if (failure.why == loss::destination_restarted) return "destination restarted";
-    if (failure.why == loss::refused) return "refused: what depends on it was delivered";
-    return "not acknowledged after " + std::to_string(failure.tries) +
-           (failure.tries == 1 ? " try" : " tries");
+std::string_view why_lost(loss cause) {
+    if (cause == loss::destination_restarted) return "destination restarted";
+    if (cause == loss::refused) return "refused: what depends on it was delivered";
+    return "not acknowledged: its node is away";
 }
 
 }  // namespace
 
 delivery_layer::delivery_layer(live_node& home)
-    : home_(home), core_({home.id, home.options.thread}, home.incarnation, home.options.delivery) {
+    : home_(home),
+      core_({home.id, home.options.thread}, home.incarnation, home.options.delivery,
+            home.options.limits) {
     for (const auto& [peer, incarnation] : home.peers.table.incarnations())
         core_.reconnected(peer, incarnation, {});
 }
 
 // ---- sending -----------------------------------------------------------------------------------
 
-void delivery_layer::send(envelope_ptr&& message, bool causal) {
+void delivery_layer::send(envelope_ptr&& message, bool causal, bool is_published) {
     const actor_id target = message->destination;
-    const delivery_lane lane{message->channel.hash, message->partition_key,
-                             target.is_named() ? 0 : target.thread()};
     message->cause = home_.current_event;
-    const std::size_t size = message->payload.size();
-    if (size > home_.options.delivery.message_bytes_max) return reject(*message, too_long);
-    std::size_t& bytes = outstanding_bytes_[target.node];
-    const bool fits = bytes == 0 || bytes + size <= home_.options.delivery.outstanding_bytes_max;
-    const auto sequence = fits ? core_.send(target.node, lane, causal, home_.now()) : std::nullopt;
-    if (!sequence) return reject(*message, "too many unacknowledged");
-    bytes += size;
-    const sent_id id{target.node, *sequence};
-    outstanding_[id] = std::move(message);
-    transmit(id);
+    if (message->payload.size() > home_.options.delivery.message_bytes_max)
+        return home_.lose(*message, too_long);
+    const reliable_sender* const sender = core_.sender_to(target.node);
+    const std::uint64_t bytes = sender == nullptr ? 0 : sender->outstanding_bytes();
+    if (!message->is_paced && bytes != 0 &&
+        bytes + weight_of(*message) > home_.options.limits.unacknowledged)
+        return home_.lose(*message, "too many unacknowledged");
+    const std::uint64_t key = message->partition_key;
+    const outgoing summary{
+        .lane = {message->channel.hash, key},
+        .connection = lane_of(key, home_.channels.of(message->channel).parallelism),
+        .target = needs_room(*message) ? target.local : 0,
+        .weight = weight_of(*message),
+        .causal = causal};
+    message->is_paced = true;  // by the window
+    const sent_id id{target.node, core_.send(target.node, summary, home_.now())};
+    outstanding_[id] = {std::move(message), is_published};
+    send_waiting();
+}
+
+bool delivery_layer::is_congested(node_id target, const delivery_lane& lane) const {
+    const reliable_sender* const sender = core_.sender_to(target);
+    if (sender == nullptr) return false;
+    const std::uint64_t limit = home_.options.limits.unacknowledged;
+    return sender->outstanding_bytes() > (sender->has_outstanding(lane) ? limit / 2 : limit);
+}
+
+void delivery_layer::send_waiting() {
+    const auto flow_of = [](const envelope& message) {
+        return flow{message.destination, message.channel, message.partition_key};
+    };
+    const auto has_room = [&](const sent_id& id) {
+        return !home_.flows ||
+               home_.flows->room_in(flow_of(*outstanding_.at(id).message)) == room::free;
+    };
+    while (!home_.stopping) {
+        const auto id = core_.next_to_send(has_room, home_.now());
+        if (!id) break;
+        transmit({*id});
+        const envelope& message = *outstanding_.at(*id).message;
+        if (needs_room(message)) home_.count_sent(flow_of(message), weight_of(message));
+    }
     update_timer();
 }
 
-bool delivery_layer::is_half_full(node_id target) const {
-    const delivery_options& limits = home_.options.delivery;
-    const auto bytes = outstanding_bytes_.find(target);
-    return core_.outstanding(target) > limits.outstanding_max / 2 ||
-           (bytes != outstanding_bytes_.end() && bytes->second > limits.outstanding_bytes_max / 2);
-}
-
-envelope_ptr delivery_layer::take_outstanding(const sent_id& id) {
-    auto node = outstanding_.extract(id);
-    if (node.empty()) return nullptr;
-    outstanding_bytes_[id.to] -= node.mapped()->payload.size();
-    return std::move(node.mapped());
-}
-
 /// Sends a copy through the hooks, with a new ordinal.
-void delivery_layer::transmit(const sent_id& id) {
-    const auto it = outstanding_.find(id);
+void delivery_layer::transmit(const delivery_core::transmission& attempt) {
+    const auto it = outstanding_.find(attempt.id);
     if (it == outstanding_.end()) return;
-    envelope& original = *it->second;
-    envelope_ptr copy = home_.clone(original);
-    copy->delivery = core_.stamp_of(id);
+    envelope& original = *it->second.message;
+    envelope_ptr copy = attempt.is_probe ? home_.encoded(delivery_probe{}) : home_.clone(original);
+    if (attempt.is_probe) {
+        copy->source = home_.address();
+        copy->destination = {attempt.id.to, 0};
+        copy->channel = original.channel;
+        copy->partition_key = original.partition_key;
+        copy->is_paced = true;
+    }
+    const std::shared_ptr<delivery_stamp> stamp = core_.stamp_of(attempt);
+    stamp->is_published = it->second.is_published;
+    copy->delivery = stamp;
     const event_id before = std::exchange(home_.current_event, original.cause);
-    if (home_.choose_link(*copy)) {
-        original.ordinal = copy->ordinal;
-        original.link_from = copy->link_from;
-        original.link_to = copy->link_to;
-        original.cause = copy->cause;
-        home_.put_on_link(std::move(copy));
-    } else {
+    if (!home_.choose_link(*copy)) {
         home_.await_route(std::move(copy));
+    } else {
+        if (!attempt.is_probe) {
+            original.ordinal = copy->ordinal;
+            original.link_from = copy->link_from;
+            original.link_to = copy->link_to;
+            original.cause = copy->cause;
+        }
+        home_.put_on_link(std::move(copy));
     }
     home_.current_event = before;
 }
 
 void delivery_layer::give_up(const delivery_core::given_up& failure) {
-    const envelope_ptr message = take_outstanding(failure.id);
-    if (!message) return;
-    const std::string reason = why_lost(failure);
-    home_.drop(*message, reason);
-    const delivery_options& options = home_.options.delivery;
-    actor_cell* const sender = home_.find(message->source);
-    const bool is_handler = sender != nullptr && sender->as_fiber() == nullptr;
-    if (options.report_undelivered || (options.report_to_handlers && is_handler))
-        report(*message, failure.tries, reason);
-}
-
-void delivery_layer::reject(const envelope& message, std::string_view reason) {
-    home_.drop(message, reason);
-    report(message, 0, reason);
-}
-
-void delivery_layer::report(const envelope& message, std::uint32_t tries, std::string_view reason) {
-    if (home_.find(message.source) == nullptr) return;
-    const undelivered notice{message.destination, std::string(message.type->name), tries,
-                             std::string(reason)};
-    const event_id before = std::exchange(home_.current_event, message.cause);
-    home_.send(home_.address(), message.source, notice);
-    home_.current_event = before;
+    const auto entry = outstanding_.extract(failure.id);
+    if (entry) home_.lose(*entry.mapped().message, why_lost(failure.why), failure.tries);
 }
 
 void delivery_layer::execute_effects() {
     const delivery_core::effects effects = core_.take_effects();
-    for (const sent_id& each : effects.reached) take_outstanding(each);
+    for (const sent_id& each : effects.reached) outstanding_.erase(each);
     for (const delivery_core::given_up& each : effects.lost) give_up(each);
     for (const reliable_receiver::abandoned& each : effects.abandoned) {
         if (const envelope_ptr message = take_held(each.id))
             home_.drop(*message, why_abandoned(each.why));
     }
-    for (const sent_id& each : effects.again) {
+    for (const delivery_core::transmission& each : effects.again) {
         if (home_.stopping) return;
         transmit(each);
     }
-    update_timer();
+    send_waiting();
 }
 
 // ---- receiving ---------------------------------------------------------------------------------
@@ -174,6 +189,7 @@ acknowledgement& delivery_layer::answer_to(const envelope& message, answers& rep
 /// Acknowledges on delivery, even if the actor does not exist: a retry would not help.
 void delivery_layer::hand_over(envelope_ptr&& message, answers& replies) {
     answer_to(*message, replies).reached.push_back(message->delivery->sequence);
+    message->is_paced = true;
     home_.deliver_released(std::move(message));
 }
 
@@ -189,7 +205,7 @@ void delivery_layer::handle_arrival(arrival result, envelope_ptr&& message, answ
             const stamped_id id{{message->source.node, message->delivery->thread},
                                 message->delivery->incarnation,
                                 sequence};
-            held_bytes_ += message->payload.size();
+            held_bytes_[id.source] += weight_of(*message);
             held_[id] = std::move(message);
             return;
         }
@@ -212,13 +228,17 @@ void delivery_layer::handle_arrival(arrival result, envelope_ptr&& message, answ
         case arrival::destination_restarted:
             outlived_by(message->delivery->destination_incarnation);
             [[fallthrough]];
+        case arrival::full:
+        case arrival::missing:
         case arrival::incarnation_unknown:
             answer_to(*message, replies);  // reports only the incarnation
             break;
         default:
             break;
     }
-    home_.drop(*message, why_dropped(result));
+    if (*message->type != message_type_of<delivery_probe>)
+        return home_.drop(*message, why_dropped(result));
+    home_.record(event_kind::deliver, message.get(), message->destination, message->cause);
 }
 
 /// Validates the incarnations in a stamp. They are remembered permanently, so a bogus one would
@@ -241,16 +261,23 @@ void delivery_layer::receive(envelope_ptr&& message) {
     const auto stamp = message->delivery;
     const event_id cause = message->cause;
     answers replies;
-    core_.may_hold(held_bytes_ + message->payload.size() <=
-                   home_.options.delivery.outstanding_bytes_max);
-    handle_arrival(core_.arrive(source, stamp, home_.now()), std::move(message), replies);
+    // A sender with this node's limits has at most a window under way, or one larger message.
+    const auto held = held_bytes_.find(source);
+    core_.may_hold(held == held_bytes_.end() || held->second <= home_.options.limits.window);
+    const bool is_probe = *message->type == message_type_of<delivery_probe>;
+    const std::uint64_t channel = message->channel.hash;
+    handle_arrival(core_.arrive(source, stamp, home_.now(), is_probe), std::move(message), replies);
+    if (const auto it = replies.find({source, channel}); it != replies.end())
+        it->second.echo = stamp->echo;
     finish_event(std::move(replies), cause);
 }
 
 envelope_ptr delivery_layer::take_held(const stamped_id& id) {
     auto node = held_.extract(id);
     if (node.empty()) return nullptr;
-    held_bytes_ -= node.mapped()->payload.size();
+    std::uint64_t& bytes = held_bytes_.at(id.source);
+    bytes -= weight_of(*node.mapped());
+    if (bytes == 0) held_bytes_.erase(id.source);
     return std::move(node.mapped());
 }
 
@@ -275,7 +302,8 @@ void delivery_layer::finish_event(answers&& replies, event_id cause) {
 
 void delivery_layer::send_answer(const delivery_end& target, const answer& reply) {
     if (home_.stopping) return;
-    envelope_ptr message = home_.encoded(reply.content);
+    envelope_ptr message = home_.encoded(reply.content, reply.echo);
+    message->is_paced = true;
     message->source = home_.address();
     message->destination = {target.node, std::uint64_t{target.thread} << actor_id::thread_shift};
     message->channel = reply.channel;
@@ -283,8 +311,7 @@ void delivery_layer::send_answer(const delivery_end& target, const answer& reply
 }
 
 bool delivery_layer::is_own(const envelope& message) {
-    const bool to_an_actor = message.destination.is_named() || message.destination.ordinal() != 0;
-    if (message.type == nullptr || to_an_actor) return false;
+    if (message.type == nullptr || !is_runtime_address(message.destination)) return false;
     return *message.type == message_type_of<acknowledgement> ||
            (message.is_timer && *message.type == message_type_of<delivery_due>);
 }
@@ -307,7 +334,7 @@ void delivery_layer::take(const envelope& message) {
         return home_.drop(message, "of a life that never was");
     const event_id cause =
         home_.record(event_kind::deliver, &message, message.destination, message.cause);
-    core_.acknowledged(source, *ack, home_.now());
+    core_.acknowledged(source, *ack, message.channel.hash, message.correlation, home_.now());
     finish_event({}, cause);
 }
 

@@ -15,9 +15,14 @@ class delivery_layer {
    public:
     explicit delivery_layer(live_node&);
 
-    void send(envelope_ptr&&, bool causal);
-    /// Whether so much is unacknowledged that senders that can block should do so.
-    [[nodiscard]] bool is_half_full(node_id) const;
+    void send(envelope_ptr&&, bool causal, bool is_published);
+    /// Whether a sender that can wait should do so. Above half the limit, only those wait that have
+    /// a part in the backlog.
+    [[nodiscard]] bool is_congested(node_id, const delivery_lane&) const;
+    /// See delivery_core::heard_from.
+    void heard_from(node_id peer, bool is_answer) {
+        core_.heard_from(peer, is_answer, home_.now());
+    }
     /// Handles a stamped message from the network.
     void receive(envelope_ptr&&);
     /// Handles a message to the node itself. Requires: is_own().
@@ -33,6 +38,11 @@ class delivery_layer {
     struct answer {
         acknowledgement content;
         partita::channel channel;
+        std::uint64_t echo = 0;
+    };
+    struct unacknowledged {
+        envelope_ptr message;  // its `cause` is its last transmission
+        bool is_published = false;
     };
     /// Acknowledgements for a received message and those it unblocked.
     using answers = std::map<std::pair<delivery_end, std::uint64_t>, answer>;
@@ -41,13 +51,11 @@ class delivery_layer {
     void hand_over(envelope_ptr&&, answers&);
     acknowledgement& answer_to(const envelope&, answers&) const;
     void send_answer(const delivery_end& target, const answer&);
-    void transmit(const sent_id&);
+    void transmit(const delivery_core::transmission&);
+    void send_waiting();
     void finish_event(answers&&, event_id cause);
     void execute_effects();
     void give_up(const delivery_core::given_up&);
-    void reject(const envelope&, std::string_view reason);
-    void report(const envelope&, std::uint32_t tries, std::string_view reason);
-    envelope_ptr take_outstanding(const sent_id&);
     [[nodiscard]] envelope_ptr take_held(const stamped_id&);
     void update_timer();
     [[nodiscard]] bool is_plausible(const envelope&) const;
@@ -55,10 +63,9 @@ class delivery_layer {
 
     live_node& home_;
     delivery_core core_;
-    std::map<sent_id, envelope_ptr> outstanding_;  // unacknowledged; `cause`: its last transmission
-    std::map<node_id, std::size_t> outstanding_bytes_;
+    std::map<sent_id, unacknowledged> outstanding_;
     std::map<stamped_id, envelope_ptr> held_;  // wait for others
-    std::size_t held_bytes_ = 0;
+    std::map<delivery_end, std::uint64_t> held_bytes_;
     deadline_timer timer_;
 };
 

@@ -8,8 +8,7 @@ namespace partita::detail {
 namespace {
 
 constexpr std::uint64_t sequence_max = std::numeric_limits<std::uint64_t>::max() - 1;
-/// Per sender. Each gap is an outstanding message, so only a sender with over ten times the default
-/// outstanding_max can reach this.
+/// Per sender. Each gap is an outstanding message, and the default limits allow about that many.
 constexpr std::size_t gaps_max = 1'000'000;
 
 bool is_well_formed(const delivery_stamp& stamp) {
@@ -95,7 +94,7 @@ void reliable_receiver::deliver(const stamped_id& id) {
 // ---- arrival -----------------------------------------------------------------------------------
 
 arrival reliable_receiver::arrive(const delivery_end& sender, const stamp_pointer& stamp,
-                                  time_point now) {
+                                  time_point now, bool is_probe) {
     if (!is_well_formed(*stamp)) return arrival::malformed;
     const auto it = sources_.find(sender);
     if (it != sources_.end() && stamp->incarnation < it->second.incarnation) {
@@ -116,13 +115,14 @@ arrival reliable_receiver::arrive(const delivery_end& sender, const stamp_pointe
         abandon_below({sender, source.incarnation, stamp->floor}, reason::given_up);
         wake({sender, 0, 0}, {sender, source.incarnation, stamp->floor - 1});
     }
-    return admit({sender, stamp->incarnation, stamp->sequence}, stamp, now);
+    return admit({sender, stamp->incarnation, stamp->sequence}, stamp, now, is_probe);
 }
 
-arrival reliable_receiver::admit(const stamped_id& id, const stamp_pointer& stamp, time_point now) {
+arrival reliable_receiver::admit(const stamped_id& id, const stamp_pointer& stamp, time_point now,
+                                 bool is_probe) {
     source_state& source = sources_[id.source];
     if (source.window.contains(id.sequence)) {
-        const bool once = options_.deduplicate || stamp->causal.has_value();
+        const bool once = options_.deduplicate || stamp->causal.has_value() || is_probe;
         // Its sender needs no answer for those below its floor.
         return once || id.sequence < source.floor_reported ? arrival::repetition : arrival::deliver;
     }
@@ -132,14 +132,15 @@ arrival reliable_receiver::admit(const stamped_id& id, const stamp_pointer& stam
         return arrival::held_already;
     }
     if (stamp->causal && id.sequence <= source.overtaken) return arrival::refused;
+    if (is_probe) return arrival::missing;
     if (source.window.gaps() >= gaps_max) return arrival::full;
     const auto unmet = first_unmet(id, *stamp);
     if (!unmet) {
         deliver(id);
         return arrival::deliver;
     }
-    if (held_.size() >= options_.held_max || !has_room_) return arrival::full;
-    const time_point deadline = later(now, options_.hold_max);
+    if (!has_room_) return arrival::full;
+    const time_point deadline = later(now, hold_max_);
     held_[id] = {stamp, *unmet, deadline};
     deadlines_.insert({deadline, id});
     waiting_.insert({unmet->id, id});
@@ -214,6 +215,10 @@ void reliable_receiver::node_started(node_id node, std::uint64_t incarnation) {
     }
 }
 
+void reliable_receiver::heard(node_id node, time_point now) {
+    if (const auto it = sources_.find({node, 0}); it != sources_.end()) it->second.heard = now;
+}
+
 std::optional<time_point> reliable_receiver::next_due() const {
     if (deadlines_.empty()) return std::nullopt;
     return deadlines_.begin()->first;
@@ -232,7 +237,10 @@ void reliable_receiver::on_hold_timeout(const stamped_id& id, time_point now) {
     held_message& entry = held_.at(id);
     if (!entry.waits_for.is_causal) return abandon(id, reason::waited_too_long);
     const stamped_id missing = entry.waits_for.id;
-    if (holds_causal(missing)) {  // the dependency is held too and has its own deadline
+    const auto origin = sources_.find(missing.source);
+    const bool is_slow = origin != sources_.end() && now < later(origin->second.heard, hold_max_);
+    // The dependency waits at its sender, or is held too and has its own deadline.
+    if (is_slow || holds_causal(missing)) {
         deadlines_.erase({entry.deadline, id});
         entry.deadline = later(now, std::max(options_.retransmit_interval, duration(1)));
         deadlines_.insert({entry.deadline, id});

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include <partita/runtime/delivery.hpp>
+#include <partita/runtime/queue_limits.hpp>
 
 #include <partita/runtime/detail/delivery_stamp.hpp>
 
@@ -58,6 +59,7 @@ enum class arrival : std::uint8_t {
     source_restarted,       // from an earlier incarnation of its node
     destination_restarted,  // for another incarnation of this node
     incarnation_unknown,    // the sender does not know this node's incarnation yet
+    missing,                // the message of a probe has not arrived
     malformed,
 };
 
@@ -77,10 +79,17 @@ class reliable_receiver {
         reason why = reason::waited_too_long;
     };
 
-    reliable_receiver(node_id self, std::uint64_t incarnation, const delivery_options& options)
-        : self_(self), incarnation_(incarnation), options_(options) {}
+    reliable_receiver(node_id self, std::uint64_t incarnation, const delivery_options& options,
+                      const queue_limits& limits)
+        : self_(self),
+          incarnation_(incarnation),
+          options_(options),
+          hold_max_(limits.absence + limits.absence / 3) {}
 
-    [[nodiscard]] arrival arrive(const delivery_end& sender, const stamp_pointer&, time_point now);
+    [[nodiscard]] arrival arrive(const delivery_end& sender, const stamp_pointer&, time_point now,
+                                 bool is_probe = false);
+    /// The node is up, so what it has not sent yet may still come.
+    void heard(node_id, time_point now);
     /// Sets whether there is memory to hold another message.
     void may_hold(bool has_room) { has_room_ = has_room; }
     /// Returns the next held message whose dependencies are met.
@@ -91,7 +100,7 @@ class reliable_receiver {
     void node_started(node_id, std::uint64_t incarnation);
     /// Adopts a new incarnation. Messages addressed to earlier ones are rejected.
     void live_on(std::uint64_t incarnation) { incarnation_ = incarnation; }
-    /// Times out the messages that were held for hold_max.
+    /// Times out the messages that were held for longer than their senders try.
     void tick(time_point now);
     [[nodiscard]] std::optional<time_point> next_due() const;
     [[nodiscard]] std::size_t held() const { return held_.size(); }
@@ -104,6 +113,7 @@ class reliable_receiver {
         std::uint64_t floor_reported = 0;  // the sender's
         std::uint64_t overtaken = 0;       // causal ones up to here are delivered or refused
         sequence_window window;
+        time_point heard = time_point::min();
     };
     /// A message that another one must not overtake.
     struct dependency {
@@ -117,7 +127,8 @@ class reliable_receiver {
         bool ready = false;
     };
 
-    [[nodiscard]] arrival admit(const stamped_id&, const stamp_pointer&, time_point now);
+    [[nodiscard]] arrival admit(const stamped_id&, const stamp_pointer&, time_point now,
+                                bool is_probe);
     [[nodiscard]] bool is_met(const dependency&) const;
     [[nodiscard]] std::optional<dependency> first_unmet(const stamped_id&,
                                                         const delivery_stamp&) const;
@@ -133,6 +144,7 @@ class reliable_receiver {
     std::uint64_t incarnation_;
     bool has_room_ = true;
     delivery_options options_;
+    duration hold_max_;
     std::map<delivery_end, source_state> sources_;
     std::map<stamped_id, held_message> held_;
     // The dependency and id of each held message that is not ready.

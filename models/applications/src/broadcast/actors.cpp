@@ -50,7 +50,7 @@ class runtime_broadcaster {
         const bool is_direct = node_->overlay().knows_all();
         self.broadcast(delivered_.make(self, request.text,
                                        is_direct ? self.members() : std::vector<node_id>()),
-                       {.reliable = true});
+                       {.reliable = is_direct});
         self.reply(self.caller(), common::client_done{});
     }
     void on_message(context& self, const client_read&) {
@@ -79,6 +79,11 @@ broadcast_content_ptr content_of(const value& message) {
     return result;
 }
 
+std::optional<broadcast_id> first_of(const graft& request) {
+    if (request.wanted.empty()) return std::nullopt;
+    return request.wanted.front().first;
+}
+
 /// Broadcasts to connected nodes with the runtime's plumtree. Plants bugs by altering the inputs
 /// and outputs of the tree.
 class tree_broadcaster {
@@ -89,7 +94,7 @@ class tree_broadcaster {
         : bug_(planted), delivered_(incarnation) {}
 
     void on_start(context& self) {
-        broadcast_options options;
+        broadcast_options options{.tree_each_root = false};
         if (bug_ == "forgets-early") options.kept_for = 2 * options.graft_after;
         if (bug_ == "asks-at-once") options.graft_after = duration{0};
         tree_.emplace(options, self.random().next());
@@ -120,7 +125,7 @@ class tree_broadcaster {
     }
 
     void on_message(context& self, const graft& message) {
-        self.note(asked_for{message.wanted});
+        self.note(asked_for{first_of(message)});
         pass_to_tree(self, message);
     }
 
@@ -139,7 +144,7 @@ class tree_broadcaster {
     void on_message(context& self, const summary& message) {
         const node_id sender = self.sender().node;
         if (bug_ == "asks-the-dead" && !departed_.contains(sender)) {
-            for (const broadcast_id& each : message.kept)
+            for (const broadcast_range& each : message.kept)
                 announced_[sender].push_back({each, UINT32_MAX});
         }
         pass_to_tree(self, message);
@@ -204,8 +209,8 @@ class tree_broadcaster {
         self.send(self.peer(peer), copy);
     }
     void send(context& self, node_id peer, const graft& request) {
-        if (bug_ == "asks-once" && request.wanted && !requested_.insert(*request.wanted).second)
-            return;
+        const auto wanted = first_of(request);
+        if (bug_ == "asks-once" && wanted && !requested_.insert(*wanted).second) return;
         self.note(asks{peer});
         self.send(self.peer(peer), request);
     }

@@ -21,6 +21,8 @@ class behaviour {
     virtual ~behaviour() = default;
     virtual void on_start(context&) = 0;
     virtual handling on_envelope(context&, const envelope&) = 0;
+    /// Whether on_envelope takes this type. Optional notices are sent only then.
+    [[nodiscard]] virtual bool takes(const message_type&) const { return false; }
     /// Prefetch hint for an upcoming message: the actor's own memory if `later` is false, otherwise
     /// the memory it points to.
     virtual void expect(bool later) const { (void)later; }
@@ -52,6 +54,11 @@ template <typename Handler, typename... Types>
             (answer = handle<Handler, Types>(handler, self, message)) != handling::other_layout) ||
            ...);
     return answer;
+}
+
+template <typename... Types>
+[[nodiscard]] bool is_listed(messages<Types...>, [[maybe_unused]] const message_type& type) {
+    return ((type.hash == message_type_of<Types>.hash) || ...);
 }
 
 /// Converts to any message type that is neither listed nor a base of a listed type.
@@ -111,6 +118,9 @@ class handler_behaviour final : public behaviour {
         static_assert(!hears_unlisted<Handler, typename Handler::accepts>(),
                       "an on_message takes a message that is not listed in `accepts`");
         return dispatch(typename Handler::accepts{}, handler_, self, message);
+    }
+    bool takes(const message_type& type) const override {
+        return is_listed(typename Handler::accepts{}, type);
     }
     std::unique_ptr<behaviour> copy() const override {
         if constexpr (declares_state<Handler>)

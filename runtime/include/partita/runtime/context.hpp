@@ -142,7 +142,8 @@ class context {
     }
 
     /// Sends asynchronously. The message may be lost, delayed or, under faults, duplicated or
-    /// corrupted. Order is preserved per node pair and channel.
+    /// corrupted. Order is preserved per node pair and channel. A fiber first waits while a queue on
+    /// the way is more than half full; see queue_limits.hpp.
     template <described T>
     void send(actor_id target, const T& message, const send_options& options = {}) {
         send_envelope(target, encoded(message), options);
@@ -154,9 +155,9 @@ class context {
     }
     /// Sends to the actor of the same name on all other nodes. With full membership, sends one
     /// message to each node using `options`. With partial views, uses a tree (see plumtree.hpp):
-    /// delivery is once per node and unordered, only `options.channel` applies, missed messages are
-    /// recovered from neighbours, and a joining node may receive messages up to a minute old.
-    /// sender() is the broadcasting actor. Requires: this actor has a name.
+    /// delivery is once per node and unordered, missed messages are recovered from neighbours, a
+    /// joining node may receive messages up to a minute old, and reliable or causal delivery throws
+    /// std::logic_error. sender() is the broadcasting actor. Requires: this actor has a name.
     template <described T>
     void broadcast(const T& message, const send_options& options = {}) {
         broadcast_envelope(encoded(message), options);
@@ -167,7 +168,8 @@ class context {
     void subscribe(std::string_view topic);
     void unsubscribe(std::string_view topic);
     /// Sends to all subscribers, including local ones, like a tree broadcast(). Each topic has its
-    /// own tree, pruned of branches without subscribers (see plumtree.hpp).
+    /// own trees, pruned of branches without subscribers. A reliable or causal message goes to each
+    /// member instead, and throws std::logic_error with partial views.
     template <described T>
     void publish(std::string_view topic, const T& message, const send_options& options = {}) {
         publish_envelope(topic, encoded(message), options);

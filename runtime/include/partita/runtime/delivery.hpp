@@ -11,14 +11,15 @@
 /// Reliable and causal delivery, end to end across any relays. Request it per message
 /// (send_options) or per channel (channel_options).
 ///
-/// Reliable: a message is retransmitted until acknowledged. It is delivered at least once while the
-/// sender is up, even if the receiver restarts. With `deduplicate` it is delivered exactly once per
-/// incarnation of the receiver, and not again after an earlier incarnation acknowledged it.
+/// Reliable: a message is repeated until it is acknowledged. It is delivered at least once while
+/// the sender is up, even if the receiver restarts. With `deduplicate` it is delivered exactly once
+/// per incarnation of the receiver, and not again after an earlier incarnation acknowledged it.
 /// Messages of one sender (or partition key) on one channel arrive in order. An acknowledgement
 /// means that the message was passed to the actor or that the actor does not exist, not that it was
-/// processed. Messages are lost if the sending node stops or gives up. If too much is
-/// unacknowledged, the sender receives `undelivered` immediately; a fiber blocks before that limit.
-/// Reliable messages are not ordered relative to other messages.
+/// processed. Messages are lost if the sending node stops. They are given up only if their
+/// destination is away for queue_limits::absence, and refused if queue_limits::unacknowledged is
+/// full; the sender then receives `undelivered`. Reliable messages are not ordered relative to
+/// other messages.
 ///
 /// Causal (Raynal, Schiper, Toueg, IPL 39, 1991, with a sparse matrix): reliable, and delivered
 /// only after all causally preceding causal messages to that node, across all nodes and causal
@@ -27,36 +28,23 @@
 /// Dependencies through non-causal messages are not tracked.
 namespace partita {
 
-/// Retransmission and buffering options. Communicating nodes should use the same values.
+/// How messages are repeated; queue_limits has the sizes. Communicating nodes should use the same values.
 struct delivery_options {
     duration retransmit_interval = std::chrono::seconds(1);       ///< before the second try; > 0
     duration retransmit_interval_max = std::chrono::seconds(30);  ///< back-off limit
-    std::uint32_t tries_max = 10;  ///< consecutive unanswered tries before giving up; >= 1
     /// Larger payloads are rejected. On sockets, also limited by socket_limits::frame_bytes_max.
     std::uint32_t message_bytes_max = UINT32_MAX;
-    std::size_t outstanding_max = 100'000;  ///< unacknowledged messages to one node
-    /// Payload limit for those messages, and for all held incoming messages. On sockets, at most
-    /// socket_limits::queue_bytes_max.
-    std::size_t outstanding_bytes_max = 256 << 20;
     /// False: duplicates may be delivered, as in Partisan. Causal messages are always deduplicated.
     bool deduplicate = true;
-    std::size_t held_max = 10'000;  ///< received messages that wait for others
-    /// Maximum wait for predecessors; those that arrive later are rejected. Should exceed the time
-    /// after which a sender gives up (181 s with these defaults).
-    duration hold_max = std::chrono::seconds(240);
     /// The incarnation assumed for an unknown node. Use 1 if incarnations start at 1 and
     /// running_node::peer_up reports each later one, as in simulation. Use 0 if unknown, as for
     /// socket nodes behind relays; the first message to such a node then takes two tries.
     std::uint64_t incarnation_assumed = 1;
-    /// Whether an actor receives `undelivered` for each abandoned message. Handlers that do not
-    /// accept it are unaffected; a fiber must receive it, or its mailbox fills up.
-    bool report_undelivered = false;
-    /// The same for handler actors only. Always set on sockets.
-    bool report_to_handlers = false;
 };
 
-/// Notifies the sender that a message was abandoned, or never sent (`tries` is 0). An abandoned
-/// message may still have arrived.
+/// Notifies the sender of a message that the runtime has lost at a limit, or for lack of a
+/// connection or a route. If `tries` is 0, it was never sent; otherwise it may still have arrived.
+/// A handler gets it only if it accepts it. A fiber need not receive it.
 struct undelivered {
     actor_id destination;
     std::string type;  ///< of the message

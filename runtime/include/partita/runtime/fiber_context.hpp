@@ -79,17 +79,19 @@ class fiber_context : public context {
     template <described... Types>
     [[nodiscard]] std::optional<detail::one_of_t<Types...>> receive(
         std::optional<duration> timeout = {}) {
-        return take<Types...>(0, timeout);
+        return take<Types...>(0, deadline_after(timeout));
     }
-    /// Sends a request and waits for its reply. Late replies to earlier calls are dropped.
+    /// Sends a request and waits for its reply. Late replies to earlier calls are dropped. The
+    /// timeout includes any wait for room to send.
     /// `call<ok, error>(target, request, 4s)` yields a variant, `call<ok>(...)` an `ok`.
     template <described... Replies, described Request>
     [[nodiscard]] tl::expected<detail::one_of_t<Replies...>, call_error> call(
         actor_id target, const Request& request, duration timeout,
         const send_options& options = {}) {
         const std::uint64_t correlation = next_correlation();
-        ask(target, encoded(request), correlation, options);
-        auto answer = take<Replies...>(correlation, timeout);
+        const std::optional<time_point> deadline = deadline_after(timeout);
+        ask(target, encoded(request), correlation, options, deadline);
+        auto answer = take<Replies...>(correlation, deadline);
         expect_no_reply();
         if (!answer) return tl::unexpected(call_error::timeout);
         return std::move(*answer);
@@ -121,11 +123,10 @@ class fiber_context : public context {
    private:
     /// Returns the next message of one of `Types` that matches `correlation`, if nonzero.
     template <typename... Types>
-    [[nodiscard]] std::optional<detail::one_of_t<Types...>> take(std::uint64_t correlation,
-                                                                 std::optional<duration> timeout) {
+    [[nodiscard]] std::optional<detail::one_of_t<Types...>> take(
+        std::uint64_t correlation, std::optional<time_point> deadline) {
         static constexpr std::uint64_t hashes[] = {message_type_of<Types>.hash...};
         const detail::awaited filter{hashes, correlation};
-        const std::optional<time_point> deadline = deadline_after(timeout);
         for (;;) {
             const envelope_ptr message = wait(filter, deadline);
             if (!message) return std::nullopt;
@@ -141,7 +142,8 @@ class fiber_context : public context {
     /// Reserves `count` ids and returns the first. Their replies are kept until expect_no_reply.
     [[nodiscard]] std::uint64_t next_correlation(std::uint64_t count = 1);
     void expect_no_reply();
-    void ask(actor_id, envelope_ptr&&, std::uint64_t correlation, const send_options&);
+    void ask(actor_id, envelope_ptr&&, std::uint64_t correlation, const send_options&,
+             std::optional<time_point> deadline);
     void watch_call(actor_id, std::uint64_t correlation);
     void unwatch_call(actor_id, std::uint64_t correlation);
     void reject(const envelope&, detail::decoding);
@@ -163,7 +165,7 @@ std::vector<call_result<Replies...>> fiber_context::multicall(const Actors& acto
     const std::uint64_t first = next_correlation(results.size());
     for (std::size_t index = 0; index < results.size(); ++index) {
         if (options.monitored) watch_call(results[index].actor, first + index);
-        ask(results[index].actor, encoded(request), first + index, options.send);
+        ask(results[index].actor, encoded(request), first + index, options.send, deadline);
     }
 
     std::vector<bool> settled(results.size(), false);

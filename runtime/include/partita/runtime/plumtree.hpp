@@ -16,25 +16,28 @@
 #include <partita/runtime/ids.hpp>
 #include <partita/runtime/message.hpp>
 #include <partita/runtime/payload.hpp>
+#include <partita/runtime/queue_limits.hpp>
 #include <partita/runtime/random_source.hpp>
 
 namespace partita {
 
-/// The defaults are those of the paper. It gives no times; these suit links of 10 ms.
+/// The paper gives no times; these suit links of 10 ms.
 struct broadcast_options {
     /// Wait for an announced message before requesting it. Should exceed the broadcast latency.
     duration graft_after = std::chrono::milliseconds(200);
     duration graft_again = std::chrono::milliseconds(100);  ///< before asking another node
     /// Replace a link if another saves at least this many hops; 0: never.
     std::uint32_t shorter_by = 7;
-    bool tree_each_root = false;  ///< one tree for each node that broadcasts, not one for all
+    /// One tree for each node that broadcasts, as in Partisan. Simultaneous senders break a shared
+    /// tree, and their messages then wait for repairs.
+    bool tree_each_root = true;
     /// Interval of summaries to a neighbour, while any message is retained.
     duration compare_every = std::chrono::seconds(10);
     duration kept_for = std::chrono::seconds(60);  ///< retention for nodes that missed a message
-    std::size_t kept_most = 1'000;                 ///< messages
 };
 
-/// Identifies a broadcast. Numbers are unique per root.
+/// Identifies a broadcast. Those with the same root, topic and upper half of the number form a
+/// *stream*, in which the lower half counts from 1.
 struct broadcast_id {
     node_id root;
     std::uint64_t number = 0;
@@ -42,6 +45,13 @@ struct broadcast_id {
     auto operator<=>(const broadcast_id&) const = default;
 };
 PARTITA_MESSAGE(broadcast_id, root, number, topic)
+
+/// Consecutive broadcasts of a stream.
+struct broadcast_range {
+    broadcast_id first;
+    std::uint32_t count = 1;
+};
+PARTITA_MESSAGE(broadcast_range, first, count)
 
 /// Identifies a tree by topic and, with tree_each_root, by root.
 struct tree_id {
@@ -58,21 +68,19 @@ struct broadcast_content {
     const message_type* type = nullptr;
     partita::channel channel;
     partita::payload payload;
-    /// Whether summaries include it. If false, the sender repeats it when necessary.
-    bool lasts = true;
 };
 using broadcast_content_ptr = std::shared_ptr<const broadcast_content>;
 
-/// Announces a message to a lazy neighbour.
+/// Announces messages to a lazy neighbour.
 struct i_have {
-    broadcast_id id;
+    broadcast_range messages;
     std::uint32_t round = 0;  ///< hop count over this link
 };
-PARTITA_MESSAGE(i_have, id, round)
-/// Makes the link eager, and optionally requests a message.
+PARTITA_MESSAGE(i_have, messages, round)
+/// Makes the link eager, and requests messages.
 struct graft {
     tree_id tree;
-    std::optional<broadcast_id> wanted;
+    std::vector<broadcast_range> wanted;
 };
 PARTITA_MESSAGE(graft, tree, wanted)
 /// Makes the link lazy.
@@ -82,7 +90,7 @@ struct prune {
 PARTITA_MESSAGE(prune, tree)
 /// Lists the messages that the sender retains.
 struct summary {
-    std::vector<broadcast_id> kept;
+    std::vector<broadcast_range> kept;
 };
 PARTITA_MESSAGE(summary, kept)
 
@@ -91,11 +99,13 @@ PARTITA_MESSAGE(summary, kept)
 /// link lazy. If an announced message does not arrive, the node requests it and makes that link
 /// eager. Neighbours also exchange periodic summaries to recover messages missed in a partition.
 ///
-/// Each topic has its own tree. A node that neither subscribes nor forwards for others makes its
-/// link lazy and ignores announcements, so branches without subscribers receive no messages.
+/// Each topic has its own trees. A node that neither subscribes nor forwards for others makes its
+/// links lazy, so branches without subscribers receive no messages. It still passes announcements
+/// on, and requests the messages once a neighbour wants them.
 ///
 /// One instance per node; a state machine without ports. Each message is delivered at most once. It
-/// is not delivered if all connected nodes have lost it or its retention has expired.
+/// is kept for broadcast_options::kept_for. If the cache is full, confirmed messages are evicted
+/// earlier; see pin(). Its bookkeeping is in ranges, so it does not grow with the rate.
 class plumtree {
    public:
     /// A forwarded message, for plumtree::take on the receiver.
@@ -112,8 +122,16 @@ class plumtree {
         std::variant<push, i_have, graft, prune, summary> what;
     };
 
-    plumtree(const broadcast_options& options, std::uint64_t seed)
-        : options_(options), random_(seed) {}
+    /// Counts since the last call of take_losses().
+    struct losses {
+        std::uint64_t evicted = 0;  ///< left the full cache before their time
+        std::uint64_t missed = 0;   ///< never arrived, although later ones did
+    };
+
+    plumtree(const broadcast_options&, std::uint64_t seed, const queue_limits& = {});
+    plumtree(plumtree&&) noexcept;
+    plumtree& operator=(plumtree&&) noexcept;
+    ~plumtree();
 
     /// Adds a neighbour, initially eager.
     void found(node_id);
@@ -122,7 +140,7 @@ class plumtree {
     [[nodiscard]] const std::vector<node_id>& neighbours() const { return neighbours_; }
     [[nodiscard]] bool is_eager(node_id neighbour, const tree_id&) const;
 
-    void subscribe(std::uint64_t topic);
+    void subscribe(std::uint64_t topic, time_point now = {});
     void unsubscribe(std::uint64_t topic) { subscribed_.erase(topic); }
 
     /// Starts a broadcast. The id's root must be this node.
@@ -137,36 +155,28 @@ class plumtree {
     /// When to call tick() next; nullopt if nothing is pending.
     [[nodiscard]] std::optional<time_point> next_due() const;
 
-    /// The route to `root`: the neighbour that delivered its last message.
-    [[nodiscard]] std::optional<node_id> way_to(node_id root) const;
+    /// The root has not seen these messages confirmed, unlike all before them. They are announced
+    /// by `sender`, unless it is null, and kept for another kept_for. Returns how many from the
+    /// first on have arrived or are not needed here.
+    [[nodiscard]] std::uint32_t pin(node_id sender, const broadcast_range&, time_point now);
+    [[nodiscard]] losses take_losses() { return std::exchange(losses_, {}); }
 
     /// Returns and clears the outgoing messages, in send order.
     [[nodiscard]] std::vector<answer> take_answers() { return std::exchange(answers_, {}); }
 
    private:
-    struct message {
-        node_id from;
-        std::uint32_t round = 0;
-        broadcast_content_ptr content;  // null once discarded
-        time_point created;
-    };
-    struct announcement {
-        node_id sender;
-        std::uint32_t round = 0;
-    };
-    struct missing {
-        time_point due;
-        time_point until;                     // end of retention on all nodes
-        duration pause;                       // before the next request
-        std::vector<announcement> announced;  // in request order
-        std::size_t requests = 0;
-        node_id first;  // first announcer
-    };
-    using missing_map = std::map<broadcast_id, missing>;
+    struct message;
+    struct stream;
     struct tree_state {
         std::vector<node_id> lazy;
         time_point used;        // time of last use
         node_id former_parent;  // set if this node has pruned itself
+    };
+    /// A stream, whose id has 0 as the lower half of the number. Those of a topic are adjacent.
+    struct stream_order {
+        bool operator()(const broadcast_id& one, const broadcast_id& other) const {
+            return one.topic != other.topic ? one.topic < other.topic : one < other;
+        }
     };
     using dated_id = std::pair<time_point, broadcast_id>;
 
@@ -177,33 +187,42 @@ class plumtree {
     void make_lazy(node_id neighbour, const tree_id&);
     void prune_link(node_id neighbour, const tree_id&);
     void touch(const tree_id&, time_point now);
-    void forget_unused_trees(time_point now);
     void rejoin(const tree_id&);
-    [[nodiscard]] bool is_needed(const tree_id&, node_id except) const;
-    void store(const broadcast_id&, const message&, time_point now);
-    void forward(const broadcast_id&, const message&, time_point now);
-    void shorten_path(const broadcast_id&, const message&);
-    void request(const broadcast_id&, missing&, time_point now);
+    [[nodiscard]] bool is_needed(const tree_id&, node_id except = {}) const;
+    [[nodiscard]] stream& stream_of(const broadcast_id&, time_point now);
+    void on_duplicate(node_id sender, const stream&, const broadcast_id&);
+    void store(stream&, const broadcast_id&, message, time_point now);
+    void send(node_id peer, const broadcast_id&, const message&, time_point now);
+    void shorten_path(const stream&, const broadcast_id&, const message&);
+    [[nodiscard]] summary summarize() const;
+
+    // plumtree_repair.cpp
+    void announce(node_id sender, const i_have&, time_point now);
+    void on_arrival(stream&, const broadcast_id&, time_point now);
+    void set_due(stream&, std::optional<time_point>);
+    void repair(stream&, time_point now);
     void forget_old(time_point now);
-    missing_map::iterator forget_missing(missing_map::iterator);
+    void discard(const broadcast_id&, bool has_expired);
+    void forget_unused(time_point now);
     template <typename Message>
     void emit(node_id peer, Message body) {
         answers_.push_back({peer, std::move(body)});
     }
 
     broadcast_options options_;
+    queue_limits limits_;
     random_source random_;
     std::vector<node_id> neighbours_;
     std::map<tree_id, tree_state> trees_;
     std::set<std::uint64_t> subscribed_;
-    std::map<broadcast_id, message> messages_;
-    missing_map missing_;
-    std::map<node_id, std::size_t> announced_by_;  // missing messages per first announcer
-    std::set<dated_id> retained_;                  // by broadcast time
-    std::set<dated_id> forgotten_;                 // ids without content, by expiry time
-    /// The highest number that is no longer known, by root and upper half of the number (which
-    /// differs between incarnations). A message that was under way for longer is not new.
-    std::map<std::pair<node_id, std::uint64_t>, std::uint64_t> expired_;
+    std::map<broadcast_id, std::unique_ptr<stream>, stream_order> streams_;
+    std::size_t sweep_size_ = 0;      // of streams_ and trees_ after forget_unused()
+    std::set<broadcast_id> holding_;  // the streams that have kept messages
+    std::set<dated_id> repairs_;      // the streams that lack messages, by deadline
+    std::set<dated_id> confirmed_;    // the kept messages, by the start of their retention
+    std::set<dated_id> unconfirmed_;
+    std::uint64_t kept_bytes_ = 0;
+    losses losses_;
     time_point compare_at_;
     node_id last_compared_;  // the neighbour that received the last summary
     std::vector<answer> answers_;

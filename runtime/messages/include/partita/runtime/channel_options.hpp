@@ -81,15 +81,14 @@ class queue_gate {
     /// Decides on a message that takes `bytes` of the queue. An empty queue accepts any size.
     [[nodiscard]] answer offer(const channel_options& options, const queue_fill& fill,
                                const envelope& message, std::uint64_t bytes, time_point now) {
-        const std::uint64_t subject = options.monotonic ? subject_of(message) : 0;
-        if (fill.waiting != 0) {
-            if (subject != 0 && subject == last_subject_ && now - last_sent_ < options.send_window)
-                return answer::replaces;
-            const bool fits = fill.waiting <= fill.most && bytes <= fill.most - fill.waiting;
-            if (!fits && !(message.is_paced && message.relays == 0)) return answer::is_full;
+        const bool is_recent = fill.waiting != 0 && now - last_sent_ < options.send_window;
+        if (options.monotonic && replaces_last(message, is_recent)) return answer::replaces;
+        const bool fits = fill.waiting <= fill.most && bytes <= fill.most - fill.waiting;
+        if (!fits && fill.waiting != 0 && !(message.is_paced && message.relays == 0)) {
+            last_subject_ = 0;
+            return answer::is_full;
         }
         last_sent_ = now;
-        last_subject_ = subject;
         return answer::takes;
     }
     /// Equal for messages that make each other obsolete on a monotonic channel; 0 if none does.
@@ -98,9 +97,12 @@ class queue_gate {
     static constexpr std::string_view obsolete = "monotonic channel: a newer one took its place";
 
    private:
+    [[nodiscard]] bool replaces_last(const envelope&, bool may_replace);
+
     // Only meaningful while the queue is not empty.
     time_point last_sent_{};
     std::uint64_t last_subject_ = 0;
+    std::uint64_t last_version_ = 0;
 };
 
 }  // namespace partita

@@ -52,7 +52,8 @@ struct tree_place {
 PARTITA_MESSAGE(tree_place, origin, number, topic, round, age)
 
 /// The header of a reliable or causal message. Sequences start at 1 per sender incarnation, sender
-/// thread and destination node. Tree broadcasts set only `tree`.
+/// thread and destination node. Tree broadcasts set only `tree`, and monotonic messages only
+/// `version`.
 struct delivery_stamp {
     std::uint64_t incarnation = 0;  ///< of the sender
     std::uint32_t thread = 0;       ///< of the sender's node
@@ -64,10 +65,15 @@ struct delivery_stamp {
     std::uint64_t floor = 0;  ///< all below it are acknowledged or given up
     std::optional<causal_past> causal;
     std::optional<tree_place> tree;
+    /// Of a repetition or a probe. The acknowledgement has it as its correlation, so that the
+    /// sender knows which copy has arrived.
+    std::uint64_t echo = 0;
+    std::uint64_t version = 0;  ///< greater in each later message of the sending actor
+    bool is_published = false;  ///< the destination is the address of a topic
     bool operator==(const delivery_stamp&) const = default;
 };
 PARTITA_MESSAGE(delivery_stamp, incarnation, thread, destination_incarnation, sequence, after,
-                floor, causal, tree)
+                floor, causal, tree, echo, version, is_published)
 
 /// Acknowledges stamped messages on their channel, so that the channel's faults apply to it. Loss
 /// and duplication are harmless. Without sequences, it only reports the incarnation.
