@@ -33,7 +33,11 @@ struct conditions {
     std::uint64_t restarts = 0;  // in 1,000 steps
     std::uint64_t causal = 50;   // in 100 messages
     bool judge_all = false;      // the oracle treats every message as causal
+    std::uint64_t large = 30;    // in 100 messages; these are probed
+    std::uint64_t blocked = 10;  // in 100 looks at a mailbox
+    std::size_t held_max = SIZE_MAX;
     delivery_options options;
+    queue_limits limits{.absence = 1'000h};
 };
 
 /// The test's record of one message.
@@ -54,6 +58,8 @@ struct packet {
     std::size_t message = 0;
     std::shared_ptr<const delivery_stamp> stamp;  // null: an answer or a restart notice
     std::optional<acknowledgement> answer;
+    std::uint64_t echo = 0;
+    bool is_probe = false;
     std::uint64_t new_incarnation = 0;  // restart notice: the incarnation of `from`
 };
 
@@ -84,7 +90,6 @@ class network {
         for (const machine& each : machines_) sum += each.core->gaps();
         return sum;
     }
-    [[nodiscard]] std::size_t refused_sends() const { return refused_sends_; }
 
     std::vector<std::string> violations;
     std::string end;  // why it did not become quiescent
@@ -108,8 +113,8 @@ class network {
         which = machine{};
         which.id = id;
         which.incarnation = incarnation;
-        which.core =
-            std::make_unique<delivery_core>(delivery_end{id, 0}, incarnation, setup_.options);
+        which.core = std::make_unique<delivery_core>(delivery_end{id, 0}, incarnation,
+                                                     setup_.options, setup_.limits);
     }
 
     void disturbed_step() {
@@ -143,19 +148,17 @@ class network {
         fresh.lane = random_.below(2);
         fresh.causal = random_.chance(setup_.causal, 100);
         fresh.past = here.past;
-        const auto sequence =
-            here.core->send(machines_[to].id, {0, fresh.lane, 0}, fresh.causal, now_);
-        if (here.core->outstanding() > setup_.options.outstanding_max * machines_.size())
-            violations.push_back("too many outstanding");
-        if (!sequence) {
-            ++refused_sends_;
-            return;
-        }
+        const outgoing summary{.lane = {0, fresh.lane},
+                               .connection = static_cast<std::uint32_t>(fresh.lane),
+                               .target = 1 + random_.below(2),
+                               .weight = random_.chance(setup_.large, 100) ? 3'000U : 1'000U,
+                               .causal = fresh.causal};
+        const std::uint64_t sequence = here.core->send(machines_[to].id, summary, now_);
         const std::size_t message = messages_.size();
         messages_.push_back(fresh);
         if (judged(fresh)) here.past.insert(message);
-        here.unacknowledged[{machines_[to].id, *sequence}] = message;
-        transmit(from, {machines_[to].id, *sequence});
+        here.unacknowledged[{machines_[to].id, sequence}] = message;
+        do_effects(from);
     }
 
     [[nodiscard]] bool judged(const sent& which) const { return which.causal || setup_.judge_all; }
@@ -166,14 +169,16 @@ class network {
         return index;
     }
 
-    void transmit(std::size_t from, const sent_id& id) {
+    void transmit(std::size_t from, const delivery_core::transmission& copy) {
+        const sent_id& id = copy.id;
         const auto unacknowledged = machines_[from].unacknowledged.find(id);
         if (unacknowledged == machines_[from].unacknowledged.end()) return;
         packet outgoing;
         outgoing.from = from;
         outgoing.to = index_of(id.to);
         outgoing.message = unacknowledged->second;
-        outgoing.stamp = machines_[from].core->stamp_of(id);
+        outgoing.stamp = machines_[from].core->stamp_of(copy);
+        outgoing.is_probe = copy.is_probe;
         in_flight_.push_back(outgoing);
     }
 
@@ -193,7 +198,7 @@ class network {
         if (incoming.new_incarnation != 0) {
             here.core->reconnected(from, incoming.new_incarnation, now_);
         } else if (incoming.answer) {
-            here.core->acknowledged(from, *incoming.answer, now_);
+            here.core->acknowledged(from, *incoming.answer, 0, incoming.echo, now_);
         } else {
             arrive_stamped(incoming);
         }
@@ -205,7 +210,8 @@ class network {
         const delivery_end from{machines_[incoming.from].id, 0};
         acknowledgement answer{here.incarnation, incoming.stamp->incarnation, {}, {}, {}};
         const std::uint64_t sequence = incoming.stamp->sequence;
-        const arrival result = here.core->arrive(from, incoming.stamp, now_);
+        here.core->may_hold(here.core->held() < setup_.held_max);
+        const arrival result = here.core->arrive(from, incoming.stamp, now_, incoming.is_probe);
         if (result == arrival::hold)
             here.held[{from, incoming.stamp->incarnation, sequence}] = incoming.message;
         if (result == arrival::hold || result == arrival::held_already) {
@@ -218,16 +224,13 @@ class network {
             deliver(incoming.to, incoming.message);
         }
         if (result == arrival::malformed) violations.push_back("malformed");
-        const bool silent = result == arrival::full || result == arrival::source_restarted;
-        answer_later(incoming.to, incoming.from, answer, silent);
-        if (here.core->held() > setup_.options.held_max) violations.push_back("too many held");
+        if (result != arrival::source_restarted)
+            put_answer(incoming.to, incoming.from, answer, incoming.stamp->echo);
     }
 
-    /// Sends the answer, and acknowledges each released message to its own sender.
-    void answer_later(std::size_t node_index, std::size_t first, const acknowledgement& answer,
-                      bool silent) {
+    /// Acknowledges each released message to its own sender.
+    void deliver_released(std::size_t node_index) {
         machine& here = machines_[node_index];
-        if (!silent) put_answer(node_index, first, answer);
         while (const auto ready = here.core->next_ready()) {
             const auto held = here.held.extract(*ready);
             if (held.empty()) {
@@ -241,8 +244,10 @@ class network {
         }
     }
 
-    void put_answer(std::size_t from, std::size_t to, const acknowledgement& answer) {
+    void put_answer(std::size_t from, std::size_t to, const acknowledgement& answer,
+                    std::uint64_t echo = 0) {
         packet outgoing;
+        outgoing.echo = echo;
         outgoing.from = from;
         outgoing.to = to;
         outgoing.answer = answer;
@@ -275,7 +280,7 @@ class network {
 
     void do_effects(std::size_t node_index) {
         machine& here = machines_[node_index];
-        answer_later(node_index, node_index, {}, true);  // deliver the released messages
+        deliver_released(node_index);
         const auto due = here.core->take_effects();
         for (const sent_id& each : due.reached) here.unacknowledged.erase(each);
         for (const auto& each : due.lost) {
@@ -283,7 +288,9 @@ class network {
             here.unacknowledged.erase(each.id);
         }
         for (const auto& each : due.abandoned) here.held.erase(each.id);
-        for (const sent_id& each : due.again) transmit(node_index, each);
+        for (const auto& each : due.again) transmit(node_index, each);
+        const auto has_room = [&](const sent_id&) { return !random_.chance(setup_.blocked, 100); };
+        while (const auto id = here.core->next_to_send(has_room, now_)) transmit(node_index, {*id});
     }
 
     void advance(duration time) {
@@ -331,7 +338,6 @@ class network {
     std::vector<machine> machines_;
     std::vector<packet> in_flight_;
     std::vector<sent> messages_;
-    std::size_t refused_sends_ = 0;
 };
 
 void judge(const network& ran) {
@@ -347,13 +353,13 @@ conditions any_conditions() {
     setup.loss = *rc::gen::inRange<std::uint64_t>(0, 50);
     setup.repetition = *rc::gen::inRange<std::uint64_t>(0, 40);
     setup.causal = *rc::gen::element<std::uint64_t>(0, 50, 100);
+    setup.limits.window = *rc::gen::element<std::uint64_t>(1, 5'000, 1'000'000);
     setup.options.incarnation_assumed = *rc::gen::inRange<std::uint64_t>(0, 2);
     return setup;
 }
 
 RC_GTEST_PROP(delivery_network, without_restarts_each_message_arrives_once_and_in_order, ()) {
     conditions setup = any_conditions();
-    setup.options.tries_max = 1'000;
     network ran(setup);
     ran.run();
     judge(ran);
@@ -364,7 +370,6 @@ RC_GTEST_PROP(delivery_network, without_restarts_each_message_arrives_once_and_i
 
 RC_GTEST_PROP(delivery_network, without_deduplication_each_arrives_at_least_once, ()) {
     conditions setup = any_conditions();
-    setup.options.tries_max = 1'000;
     setup.options.deduplicate = false;
     network ran(setup);
     ran.run();
@@ -383,8 +388,7 @@ RC_GTEST_PROP(delivery_network, orders_hold_over_restarts, ()) {
 RC_GTEST_PROP(delivery_network, orders_hold_when_senders_give_up_and_receivers_stop_waiting, ()) {
     conditions setup = any_conditions();
     setup.restarts = *rc::gen::inRange<std::uint64_t>(0, 20);
-    setup.options.tries_max = *rc::gen::inRange<std::uint32_t>(1, 4);
-    setup.options.hold_max = *rc::gen::inRange<std::int64_t>(1, 10) * 1s;
+    setup.limits.absence = *rc::gen::inRange<std::int64_t>(1, 10) * 1s;
     network ran(setup);
     ran.run();
     judge(ran);
@@ -392,9 +396,7 @@ RC_GTEST_PROP(delivery_network, orders_hold_when_senders_give_up_and_receivers_s
 
 RC_GTEST_PROP(delivery_network, small_buffers_cost_time_but_no_message, ()) {
     conditions setup = any_conditions();
-    setup.options.tries_max = 1'000;
-    setup.options.held_max = *rc::gen::inRange<std::size_t>(0, 4);
-    setup.options.outstanding_max = *rc::gen::inRange<std::size_t>(1, 6);
+    setup.held_max = *rc::gen::inRange<std::size_t>(0, 4);
     network ran(setup);
     ran.run();
     judge(ran);
@@ -413,8 +415,8 @@ TEST(delivery_network, orders_hold_in_a_thousand_runs) {
         setup.restarts = 20;
         setup.causal = seed % 5 == 0 ? 60 : 100;
         setup.options.incarnation_assumed = seed / 2 % 2;
-        if (seed / 4 % 2 == 0) setup.options.tries_max = 1;
-        if (seed / 4 % 2 == 0) setup.options.hold_max = 2s;
+        if (seed / 4 % 2 == 0) setup.limits.absence = 2s;
+        if (seed / 8 % 2 == 0) setup.limits.window = 4'000;
         network ran(setup);
         ran.run();
         ASSERT_TRUE(ran.violations.empty()) << "seed " << seed << ": " << ran.violations.front();
@@ -437,17 +439,15 @@ TEST(delivery_network, the_oracle_detects_that_reliable_messages_are_not_causal)
     EXPECT_GT(violated, 10U);
 }
 
-TEST(delivery_network, the_test_network_causes_refused_and_abandoned_sends) {
+TEST(delivery_network, the_test_network_causes_abandoned_sends) {
     conditions setup;
     setup.seed = 1;
     setup.steps = 2'000;
-    setup.options.outstanding_max = 3;
-    setup.options.tries_max = 1;
+    setup.limits.absence = 1s;
     network ran(setup);
     ran.run();
     EXPECT_TRUE(ran.violations.empty());
     EXPECT_EQ(ran.end, "");
-    EXPECT_GT(ran.refused_sends(), 0U);
     EXPECT_GT(ran.given_up(), 0U);
 }
 

@@ -47,8 +47,9 @@ RC_GTEST_PROP(sequence_window, contains_exactly_the_inserted_numbers,
 
 // ---- the sender --------------------------------------------------------------------------------
 
-const delivery_lane lane_a{0, 1, 0};
-const delivery_lane lane_b{0, 2, 0};
+const outgoing lane_a{.lane = {0, 1}};
+const outgoing lane_b{.lane = {0, 2}};
+const outgoing causal_a{.lane = {0, 1}, .causal = true};
 
 acknowledgement reached(std::uint64_t incarnation, sequences which) {
     return {incarnation, 1, std::move(which), {}, {}};
@@ -60,10 +61,38 @@ delivery_options unknown_incarnations() {
     return options;
 }
 
-/// When each try happens, by the sender's own clock.
-std::vector<duration> tries_of(const delivery_options& options) {
-    reliable_sender sender(options);
-    (void)sender.add(lane_a, false, time_at(0s));
+sequences resent(const reliable_sender::changes& changes) {
+    sequences all;
+    for (const auto& each : changes.again) all.push_back(each.sequence);
+    return all;
+}
+
+/// A sender whose messages all use one connection.
+struct test_sender : reliable_sender {
+    explicit test_sender(const queue_limits& limits = {}, const delivery_options& options = {})
+        : reliable_sender(options, limits) {}
+
+    /// Returns the messages that have their first transmission.
+    sequences flush(duration now = 0s) {
+        sequences all;
+        while (const std::uint64_t next = next_to_send(has_room, time_at(now))) all.push_back(next);
+        return all;
+    }
+    sequences send(const std::vector<outgoing>& messages, duration now = 0s) {
+        for (const outgoing& each : messages) (void)add(each, time_at(now));
+        return flush(now);
+    }
+    changes answer(const acknowledgement& content, duration now, std::uint64_t echo = 0) {
+        return acknowledged(content, 0, echo, time_at(now));
+    }
+
+    room_test has_room = [](std::uint64_t) { return true; };
+};
+
+/// When each try happens, by the sender's own clock. Negative: it gives up.
+std::vector<duration> tries_of(const queue_limits& limits) {
+    test_sender sender(limits);
+    sender.send({lane_a});
     std::vector<duration> when;
     while (const auto due = sender.next_due()) {
         const auto result = sender.tick(*due);
@@ -73,92 +102,121 @@ std::vector<duration> tries_of(const delivery_options& options) {
     return when;
 }
 
-TEST(reliable_sender, backs_off_up_to_the_cap_and_then_gives_up) {
+TEST(reliable_sender, backs_off_and_gives_up_at_the_limit_of_absence) {
     EXPECT_EQ(tries_of({}),
-              (std::vector<duration>{1s, 3s, 7s, 15s, 31s, 61s, 91s, 121s, 151s, -181s}));
-    delivery_options quick;
-    quick.retransmit_interval = 10ms;
-    quick.retransmit_interval_max = 5ms;
-    quick.tries_max = 3;
-    EXPECT_EQ(tries_of(quick), (std::vector<duration>{10ms, 20ms, -30ms}));
+              (std::vector<duration>{1s, 3s, 7s, 15s, 31s, 61s, 91s, 121s, 151s, -180s}));
+    EXPECT_EQ(tries_of({.absence = 12s}), (std::vector<duration>{1s, 3s, 5s, 7s, 9s, 11s, -12s}));
+}
+
+TEST(reliable_sender, never_gives_up_while_the_destination_answers) {
+    test_sender sender;
+    sender.send({lane_a});
+    for (duration now = 100s; now < 1h; now += 100s) {
+        EXPECT_TRUE(sender.tick(time_at(now)).given_up.empty());
+        (void)sender.reconnected(1, time_at(now));
+    }
+    EXPECT_EQ(sender.outstanding(), 1U);
 }
 
 TEST(reliable_sender, returns_the_previous_outstanding_message_of_the_lane) {
-    reliable_sender sender({});
-    for (int count = 0; count < 2; ++count) {
-        (void)sender.add(lane_a, false, time_at(0s));
-        (void)sender.add(lane_b, false, time_at(0s));
-    }
+    test_sender sender;
+    sender.send({lane_a, lane_b, lane_a, lane_b});
     EXPECT_EQ(sender.before(3), 1U);
     EXPECT_EQ(sender.before(4), 2U);
-    EXPECT_EQ(sender.acknowledged(reached(1, {1, 1, 77}), time_at(1ms)).reached, (sequences{1}));
+    EXPECT_EQ(sender.answer(reached(1, {1, 1, 77}), 1ms).reached, (sequences{1}));
     EXPECT_EQ(sender.before(3), 0U);
     EXPECT_EQ(sender.floor(), 2U);
-    (void)sender.acknowledged(reached(1, {3}), time_at(1ms));
-    EXPECT_EQ(sender.before(sender.add(lane_a, false, time_at(0s))), 0U)
-        << "nothing is outstanding";
-    (void)sender.acknowledged(reached(1, {4, 2, 5}), time_at(2ms));
+    (void)sender.answer(reached(1, {3}), 1ms);
+    EXPECT_EQ(sender.before(sender.send({lane_a}).at(0)), 0U) << "nothing is outstanding";
+    (void)sender.answer(reached(1, {4, 2, 5}), 2ms);
     EXPECT_EQ(sender.floor(), 6U);
     EXPECT_FALSE(sender.next_due().has_value());
 }
 
+TEST(reliable_sender, has_at_most_a_window_under_way) {
+    test_sender sender({.window = 2});
+    EXPECT_EQ(sender.send({lane_a, lane_b, lane_a, {.weight = 9}}), (sequences{1, 2}));
+    (void)sender.answer(reached(1, {1}), 1ms);
+    EXPECT_EQ(sender.flush(), (sequences{3}));
+    (void)sender.answer(reached(1, {2, 3}), 2ms);
+    EXPECT_EQ(sender.flush(), (sequences{4})) << "an empty window takes any size";
+}
+
+TEST(reliable_sender, repeats_only_the_oldest_message_until_an_answer_shows_a_loss) {
+    test_sender sender;
+    sender.send({lane_a, lane_a, lane_a});
+    const auto first = sender.tick(time_at(1s));
+    EXPECT_EQ(resent(first), (sequences{1}));
+    EXPECT_TRUE(sender.answer(reached(1, {1}), 2s).again.empty()) << "the original was slow";
+    EXPECT_EQ(resent(sender.answer(reached(1, {1}), 2s, first.again[0].echo)), (sequences{2, 3}));
+}
+
+TEST(reliable_sender, does_not_repeat_what_the_destination_holds) {
+    test_sender sender;
+    sender.send({lane_a, lane_a, lane_a, lane_a});
+    EXPECT_TRUE(sender.answer({1, 1, {}, {2, 4}, {}}, 1ms).again.empty()) << "perhaps overtaken";
+    EXPECT_EQ(resent(sender.tick(time_at(1s))), (sequences{1, 3}));
+}
+
+TEST(reliable_sender, probes_a_large_message_before_it_repeats_it) {
+    test_sender sender;
+    sender.send({{.weight = 1'000'000}});
+    const auto probe = sender.tick(time_at(1s)).again.at(0);
+    EXPECT_TRUE(probe.is_probe);
+    EXPECT_FALSE(sender.answer(reached(1, {}), 1s, probe.echo).again.at(0).is_probe);
+}
+
+TEST(reliable_sender, lets_other_lanes_pass_a_full_mailbox) {
+    test_sender sender;
+    sender.has_room = [](std::uint64_t sequence) { return sequence != 1; };
+    EXPECT_EQ(sender.send({{.lane = {0, 1}, .target = 7}, lane_a, lane_b}), (sequences{3}));
+    sender.has_room = [](std::uint64_t) { return true; };
+    EXPECT_EQ(sender.flush(sender.next_due()->time_since_epoch()), (sequences{1, 2}));
+}
+
 TEST(reliable_sender, gives_up_in_order_so_that_the_floor_is_exact) {
-    delivery_options options;
-    options.tries_max = 1;
-    reliable_sender sender(options);
-    (void)sender.add(lane_a, false, time_at(0s));
-    (void)sender.add(lane_b, false, time_at(0s));
-    (void)sender.acknowledged({1, 1, {}, {1}, {}}, time_at(1ms));  // the receiver holds the first
-    EXPECT_EQ(sender.tick(time_at(1s)).again, (sequences{1, 2}));
-    EXPECT_EQ(sender.floor(), 1U);
-    std::vector<std::uint64_t> given_up;
+    test_sender sender({.window = 1});
+    sender.send({lane_a, lane_b});
+    sequences given_up;
     while (const auto due = sender.next_due()) {
         for (const auto& each : sender.tick(*due).given_up) given_up.push_back(each.sequence);
     }
     EXPECT_EQ(given_up, (sequences{1, 2}));
+    EXPECT_EQ(sender.floor(), 3U);
 }
 
-TEST(reliable_sender, resends_a_held_message_at_once_when_its_predecessor_is_given_up) {
-    delivery_options options;
-    options.tries_max = 2;
-    reliable_sender sender(options);
-    (void)sender.add(lane_a, false, time_at(0s));
-    (void)sender.add(lane_a, false, time_at(0s));
-    (void)sender.tick(time_at(1s));
-    (void)sender.acknowledged({1, 1, {}, {2}, {}}, time_at(1s + 1ms));
-    const auto result = sender.tick(time_at(3s));
+TEST(reliable_sender, resends_a_held_message_when_its_predecessor_is_refused) {
+    test_sender sender;
+    sender.send({lane_a, lane_a});
+    (void)sender.answer({1, 1, {}, {2}, {}}, 1ms);
+    const auto result = sender.answer({1, 1, {}, {}, {1}}, 1s);
     ASSERT_EQ(result.given_up.size(), 1U);
-    EXPECT_EQ(result.given_up[0].sequence, 1U);
-    EXPECT_EQ(result.given_up[0].tries, 2U);
-    ASSERT_FALSE(result.again.empty());
-    EXPECT_EQ(result.again.back(), 2U);
-    EXPECT_EQ(sender.before(2), 0U) << "it waits for nothing any more";
+    EXPECT_EQ(resent(result), (sequences{2}));
+    EXPECT_EQ(sender.before(2), 0U);
 }
 
 TEST(reliable_sender, resends_to_a_new_incarnation_except_messages_bound_to_the_old_one) {
-    reliable_sender sender(unknown_incarnations());
+    test_sender sender({}, unknown_incarnations());
     (void)sender.destination_started(3, time_at(0s));
-    (void)sender.add(lane_a, false, time_at(0s));
-    (void)sender.add(lane_a, true, time_at(0s));
-    EXPECT_EQ(sender.incarnation_of(2), 3U);
+    sender.send({lane_a, causal_a});
     EXPECT_TRUE(sender.reconnected(2, time_at(1ms)).again.empty()) << "old news";
-    EXPECT_EQ(sender.reconnected(3, time_at(2ms)).again, (sequences{1, 2}));
-    const auto result = sender.acknowledged(reached(4, {}), time_at(5ms));
-    EXPECT_EQ(result.again, (sequences{1}));
+    EXPECT_EQ(resent(sender.reconnected(3, time_at(2ms))), (sequences{1, 2}));
+    const auto result = sender.answer(reached(4, {}), 5ms);
+    EXPECT_EQ(resent(result), (sequences{1}));
     ASSERT_EQ(result.given_up.size(), 1U);
     EXPECT_EQ(result.given_up[0].why, loss::destination_restarted);
     EXPECT_EQ(sender.incarnation(), 4U);
-    EXPECT_TRUE(sender.acknowledged(reached(3, {1}), time_at(6ms)).reached.empty())
+    EXPECT_TRUE(sender.answer(reached(3, {1}), 6ms).reached.empty())
         << "the old life had it, but is gone";
-    EXPECT_EQ(sender.acknowledged(reached(4, {1}), time_at(7ms)).reached, (sequences{1}));
+    EXPECT_EQ(sender.answer(reached(4, {1}), 7ms).reached, (sequences{1}));
 }
 
 TEST(reliable_sender, binds_a_message_to_the_first_known_incarnation) {
-    reliable_sender sender(unknown_incarnations());
-    (void)sender.add(lane_a, true, time_at(0s));
-    EXPECT_EQ(sender.incarnation_of(1), 0U);
-    EXPECT_EQ(sender.acknowledged(reached(9, {}), time_at(1ms)).again, (sequences{1}));
-    EXPECT_EQ(sender.incarnation_of(1), 9U);
+    test_sender sender({}, unknown_incarnations());
+    sender.send({causal_a});
+    EXPECT_EQ(sender.incarnation(), 0U);
+    EXPECT_EQ(resent(sender.answer(reached(9, {}), 1ms)), (sequences{1}));
+    EXPECT_EQ(sender.incarnation(), 9U);
 }
 
 // ---- the receiver ------------------------------------------------------------------------------
@@ -193,7 +251,7 @@ sequences released(reliable_receiver& receiver) {
 
 struct receiver_of_c : testing::Test {
     delivery_options options;
-    reliable_receiver c{node_id("c"), 1, options};
+    reliable_receiver c{node_id("c"), 1, options, {}};
     arrival arrive(const delivery_end& from, const std::shared_ptr<delivery_stamp>& message_stamp,
                    duration when = 0s) {
         return c.arrive(from, message_stamp, time_at(when));
@@ -242,7 +300,7 @@ TEST_F(reliable_receiver_of_c, forgets_earlier_incarnations_of_a_sender) {
 
 TEST_F(reliable_receiver_of_c, delivers_again_only_when_deduplication_is_off) {
     options.deduplicate = false;
-    reliable_receiver again(node_id("c"), 1, options);
+    reliable_receiver again(node_id("c"), 1, options, {});
     EXPECT_EQ(again.arrive(from_a, stamp(1), time_at(0s)), arrival::deliver);
     EXPECT_EQ(again.arrive(from_a, stamp(1), time_at(0s)), arrival::deliver);
     EXPECT_EQ(again.arrive(from_a, causal(2, {}), time_at(0s)), arrival::deliver);
@@ -252,15 +310,21 @@ TEST_F(reliable_receiver_of_c, delivers_again_only_when_deduplication_is_off) {
         << "below the floor";
 }
 
-TEST_F(reliable_receiver_of_c, limits_the_number_of_held_messages) {
-    options.held_max = 2;
-    reliable_receiver small(node_id("c"), 1, options);
+TEST_F(reliable_receiver_of_c, holds_no_message_without_room) {
+    reliable_receiver small(node_id("c"), 1, options, {});
     EXPECT_EQ(small.arrive(from_a, stamp(2, 1), time_at(0s)), arrival::hold);
     EXPECT_EQ(small.arrive(from_a, stamp(3, 2), time_at(0s)), arrival::hold);
+    small.may_hold(false);
     EXPECT_EQ(small.arrive(from_a, stamp(4, 3), time_at(0s)), arrival::full);
     EXPECT_EQ(small.arrive(from_a, stamp(1), time_at(0s)), arrival::deliver);
     EXPECT_EQ(released(small), (sequences{2, 3}));
     EXPECT_EQ(small.arrive(from_a, stamp(4, 3), time_at(0s)), arrival::deliver);
+}
+
+TEST_F(reliable_receiver_of_c, answers_a_probe_without_taking_it_for_the_message) {
+    EXPECT_EQ(c.arrive(from_a, stamp(1), time_at(0s), true), arrival::missing);
+    EXPECT_EQ(arrive(from_a, stamp(1)), arrival::deliver);
+    EXPECT_EQ(c.arrive(from_a, stamp(1), time_at(0s), true), arrival::repetition);
 }
 
 TEST_F(reliable_receiver_of_c, refuses_malformed_stamps) {
@@ -280,7 +344,7 @@ TEST_F(reliable_receiver_of_c, waits_for_causally_earlier_messages_of_another_no
 }
 
 TEST_F(reliable_receiver_of_c, ignores_messages_for_another_incarnation) {
-    reliable_receiver second(node_id("c"), 2, options);
+    reliable_receiver second(node_id("c"), 2, options, {});
     const std::vector<causal_row> row{{from_a.node, 1, 1, false, {{node_id("c"), 1, 2}}}};
     EXPECT_EQ(second.arrive(from_b, causal(1, row, 2), time_at(0s)), arrival::deliver);
     EXPECT_EQ(second.arrive(from_a, causal(2, {}, 1), time_at(0s)), arrival::destination_restarted);
@@ -378,25 +442,26 @@ TEST(causal_order, forgets_ended_incarnations_but_propagates_their_end) {
 TEST(delivery_core, resends_and_keeps_its_receive_state_after_raising_its_incarnation) {
     const delivery_end a{node_id("a"), 0};
     const delivery_end b{node_id("b"), 0};
-    delivery_core behind(a, 5, unknown_incarnations());
-    delivery_core other(b, 1, unknown_incarnations());
+    delivery_core behind(a, 5, unknown_incarnations(), {});
+    delivery_core other(b, 1, unknown_incarnations(), {});
+    const auto always = [](const sent_id&) { return true; };
     behind.reconnected(b.node, 1, time_at(0s));
     other.reconnected(a.node, 9, time_at(0s));  // an earlier incarnation
-    const auto first = behind.send(b.node, lane_a, true, time_at(0s));
-    EXPECT_EQ(other.arrive(a, behind.stamp_of({b.node, *first}), time_at(0s)),
-              arrival::source_restarted);
+    (void)behind.send(b.node, causal_a, time_at(0s));
+    const sent_id first = behind.next_to_send(always, time_at(0s)).value();
+    EXPECT_EQ(other.arrive(a, behind.stamp_of({first}), time_at(0s)), arrival::source_restarted);
     EXPECT_EQ(other.incarnation_of(a.node), 9U) << "which is what it says in answer";
 
-    const auto second = other.send(a.node, lane_a, false, time_at(0s));
-    other.acknowledged(a.node, {12, 1, {}, {}, {}}, time_at(0s));
+    (void)other.send(a.node, lane_a, time_at(0s));
+    const sent_id second = other.next_to_send(always, time_at(0s)).value();
+    other.acknowledged(a.node, {12, 1, {}, {}, {}}, 0, 0, time_at(0s));
     behind.live_on(12, time_at(1ms));
-    EXPECT_EQ(behind.take_effects().again, (std::vector<sent_id>{{b.node, *first}}));
-    EXPECT_EQ(other.arrive(a, behind.stamp_of({b.node, *first}), time_at(1ms)), arrival::deliver);
-    EXPECT_EQ(behind.arrive(b, other.stamp_of({a.node, *second}), time_at(1ms)), arrival::deliver);
+    EXPECT_EQ(behind.take_effects().again.at(0).id, first);
+    EXPECT_EQ(other.arrive(a, behind.stamp_of({first}), time_at(1ms)), arrival::deliver);
+    EXPECT_EQ(behind.arrive(b, other.stamp_of({second}), time_at(1ms)), arrival::deliver);
     behind.live_on(15, time_at(2ms));
-    other.acknowledged(a.node, {15, 1, {}, {}, {}}, time_at(2ms));
-    EXPECT_EQ(behind.arrive(b, other.stamp_of({a.node, *second}), time_at(2ms)),
-              arrival::repetition)
+    other.acknowledged(a.node, {15, 1, {}, {}, {}}, 0, 0, time_at(2ms));
+    EXPECT_EQ(behind.arrive(b, other.stamp_of({second}), time_at(2ms)), arrival::repetition)
         << "its actors are those of before";
 }
 

@@ -224,27 +224,61 @@ TEST(plumtree, sends_no_request_to_a_lost_neighbour) {
     plumtree tree({}, 1);
     tree.found(node_id("a"));
     tree.found(node_id("b"));
-    tree.hear(node_id("a"), i_have{{node_id("c"), 1}, 2}, time_point{});
+    tree.hear(node_id("a"), i_have{{{node_id("c"), 1}}, 2}, time_point{});
     tree.lost(node_id("a"));
     tree.tick(time_point{} + 1s);
     EXPECT_TRUE(tree.take_answers().empty());
 }
 
 /// Otherwise the node would have to request each announced message.
-TEST(plumtree, limits_the_announcements_accepted_from_one_neighbour) {
+TEST(plumtree, limits_the_announcements_accepted_from_one_summary) {
     plumtree tree({}, 1);
     tree.found(forest::name(1));
     tree.found(forest::name(2));
     summary invented;
     for (std::uint64_t number = 1; number <= 100'000; ++number)
-        invented.kept.push_back({forest::name(1), number, number});
+        invented.kept.push_back({{forest::name(1), number, number}});
     tree.hear(forest::name(1), invented, time_point{});
-    tree.hear(forest::name(2), i_have{{forest::name(2), 1}, 1}, time_point{});
+    tree.hear(forest::name(2), i_have{{{forest::name(2), 1}}, 1}, time_point{});
     tree.tick(time_point(1s));
     std::map<node_id, std::size_t> requests;
     for (const plumtree::answer& each : tree.take_answers()) ++requests[each.to];
-    EXPECT_EQ(requests[forest::name(1)], broadcast_options{}.kept_most);
+    EXPECT_EQ(requests[forest::name(1)], 10'000U);
     EXPECT_EQ(requests[forest::name(2)], 1U) << "others are believed all the same";
+}
+
+plumtree::push push_of(std::uint64_t number) {
+    return {{node_id("root"), number}, 1, std::make_shared<broadcast_content>()};
+}
+
+TEST(plumtree, keeps_one_link_when_two_each_bring_a_message_first) {
+    plumtree tree({}, 1);
+    const node_id a("a");
+    const node_id b("b");
+    EXPECT_TRUE(tree.take(a, push_of(1), {}));
+    EXPECT_FALSE(tree.take(b, push_of(1), {}));
+    EXPECT_TRUE(tree.take(b, push_of(2), {}));
+    EXPECT_FALSE(tree.take(a, push_of(2), {}));
+    EXPECT_TRUE(tree.is_eager(a, {0, node_id("root")}));
+    EXPECT_FALSE(tree.is_eager(b, {0, node_id("root")}));
+}
+
+TEST(plumtree, evicts_only_confirmed_messages_and_counts_them) {
+    plumtree tree({}, 1, {.cache = 1});
+    for (std::uint64_t number = 1; number <= 5; ++number)
+        ASSERT_TRUE(tree.take(node_id("a"), push_of(number), {}));
+    EXPECT_EQ(tree.take_losses().evicted, 0U);
+    EXPECT_EQ(tree.pin(node_id("a"), {{node_id("root"), 4}, 9}, {}), 2U);
+    tree.tick({});
+    EXPECT_EQ(tree.take_losses().evicted, 3U);
+}
+
+TEST(plumtree, counts_the_messages_that_it_has_missed) {
+    plumtree tree({}, 1);
+    for (const std::uint64_t number : {3, 4, 9})
+        ASSERT_TRUE(tree.take(node_id("a"), push_of(number), {}));
+    tree.tick(time_point(60s));
+    EXPECT_EQ(tree.take_losses().missed, 4U) << "5 to 8; it may have joined after 2";
 }
 
 TEST(plumtree, prefers_a_much_shorter_path) {
@@ -252,11 +286,11 @@ TEST(plumtree, prefers_a_much_shorter_path) {
     const broadcast_id id{node_id("root"), 1};
     tree.found(node_id("near"));
     tree.found(node_id("far"));
-    tree.hear(node_id("near"), i_have{id, 2}, time_point{});
+    tree.hear(node_id("near"), i_have{{id}, 2}, time_point{});
     ASSERT_TRUE(
         tree.take(node_id("far"), {id, 5, std::make_shared<broadcast_content>()}, time_point{}));
-    EXPECT_TRUE(tree.is_eager(node_id("near"), {}));
-    EXPECT_FALSE(tree.is_eager(node_id("far"), {}));
+    EXPECT_TRUE(tree.is_eager(node_id("near"), {0, id.root}));
+    EXPECT_FALSE(tree.is_eager(node_id("far"), {0, id.root}));
 }
 
 }  // namespace plumtree_test

@@ -133,13 +133,13 @@ TEST(way, is_found_once_and_cached) {
     it->run_for(1s);
     EXPECT_EQ(it.numbers("n5"), (numbers{1, 2, 3}));
     EXPECT_EQ(sent(it, "way_answer"), 1U);
-    EXPECT_EQ(sent(it, "way_question"), 4U);
+    EXPECT_EQ(sent(it, "way_survey"), 4U);
     send_numbers(it, "n1", "n5", {4});
     send_numbers(it, "n5", "n1", {5});
     it->run_for(10ms);
     EXPECT_EQ(it.numbers("n5"), (numbers{1, 2, 3, 4}));
     EXPECT_EQ(it.numbers("n1"), numbers{5});
-    EXPECT_EQ(sent(it, "way_question"), 4U) << "the way back is known as well";
+    EXPECT_EQ(sent(it, "way_lookup"), 4U) << "the way back is known as well";
 }
 
 TEST(way, is_found_again_when_a_node_on_it_crashes) {

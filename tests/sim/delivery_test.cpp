@@ -123,9 +123,9 @@ TEST(reliable, can_be_set_per_channel) {
     EXPECT_EQ(without.numbers("n2"), (numbers{2, 3}));
 }
 
-TEST(reliable, gives_up_after_the_last_try_and_records_the_drop) {
+TEST(reliable, gives_up_at_the_limit_of_absence_and_records_the_drop) {
     world_options options = known_incarnations();
-    options.node.delivery.tries_max = 3;
+    options.node.limits.absence = 7s;
     auto it = three_numbers(
         reliably,
         [](node& here) {
@@ -134,7 +134,7 @@ TEST(reliable, gives_up_after_the_last_try_and_records_the_drop) {
         options);
     it.finish();
     EXPECT_TRUE(it.numbers("n2").empty());
-    EXPECT_EQ(count(it, event_kind::drop, "not acknowledged after 3 tries"), 3U);
+    EXPECT_EQ(count(it, event_kind::drop, "not acknowledged: its node is away"), 3U);
     EXPECT_EQ(it->now().time_since_epoch(), 7s);
     EXPECT_TRUE(it->quiescent());
 }
@@ -150,8 +150,7 @@ struct reporting_sender {
 
 TEST(reliable, reports_undelivered_messages_to_actors_that_accept_the_report) {
     world_options options = known_incarnations();
-    options.node.delivery.tries_max = 1;
-    options.node.delivery.report_undelivered = true;
+    options.node.limits.absence = 1s;
     small_world it(
         2,
         [](node& here) {
@@ -164,13 +163,13 @@ TEST(reliable, reports_undelivered_messages_to_actors_that_accept_the_report) {
         },
         options);
     it.finish();
-    EXPECT_EQ(it.words(), (texts{"number to n2: not acknowledged after 1 try"}));
+    EXPECT_EQ(it.words(), (texts{"number to n2: not acknowledged: its node is away"}));
     EXPECT_EQ(it.texts(event_kind::drop).size(), 4U) << "two omitted, two given up";
 }
 
 TEST(reliable, limits_the_number_of_unacknowledged_messages) {
     world_options options = known_incarnations();
-    options.node.delivery.outstanding_max = 2;
+    options.node.limits.unacknowledged = 600;  // two messages
     auto it = three_numbers(reliably, {}, options);
     it.finish();
     EXPECT_EQ(it.numbers("n2"), (numbers{1, 2}));

@@ -20,6 +20,7 @@ void make_hyparview_crashes(const study_options&);
 void make_xbot(const study_options&);
 void make_plumtree(const study_options&);
 void make_plumtree_churn(const study_options&);
+void make_routes(const study_options&);
 void make_cyclon(const study_options&);
 void make_cyclon_gossip(const study_options&);
 void make_scamp(const study_options&);

@@ -56,7 +56,7 @@ class broadcast_layer {
     plumtree tree_;
     broadcast_pacer pacer_;
     std::vector<node_id> wanted_;  // the overlay's neighbours at the last refresh
-    /// For each neighbour and stream whose connection has a backlog: the messages that may be in it.
+    /// By neighbour and stream: the messages that may be in the backlog of a connection.
     struct backlogs;
     std::unique_ptr<backlogs> queued_;
     deadline_timer timer_;

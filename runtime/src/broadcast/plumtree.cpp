@@ -110,7 +110,7 @@ void plumtree::start(const broadcast_id& id, broadcast_content_ptr content, time
 
 void plumtree::on_duplicate(node_id sender, const stream& source, const broadcast_id& id) {
     const tree_id tree = tree_of(id);
-    if (const auto first = source.kept.find(position_of(id)); first != source.kept.end()) {
+    if (const auto first = source.messages.find(position_of(id)); first != source.messages.end()) {
         // A network duplicate does not indicate a redundant link.
         if (first->second.from == sender) return;
         // The first copy was on its way when its link was pruned, so this link is the only one.
@@ -124,7 +124,7 @@ bool plumtree::take(node_id sender, const push& body, time_point now) {
     found(sender);  // it may be a one-sided neighbour
     const tree_id tree = tree_of(body.id);
     stream& source = stream_of(body.id, now);
-    if (boost::icl::contains(source.seen, position_of(body.id))) {
+    if (boost::icl::contains(source.arrivals, position_of(body.id))) {
         on_duplicate(sender, source, body.id);
         touch(tree, now);
         return false;
@@ -156,9 +156,9 @@ bool plumtree::take(node_id sender, const push& body, time_point now) {
 void plumtree::store(stream& target, const broadcast_id& id, message entry, time_point now) {
     const std::uint64_t position = position_of(id);
     if (holding_.empty()) compare_at_ = later(now, options_.compare_every);
-    if (target.kept.empty()) holding_.insert(target.id);
+    if (target.messages.empty()) holding_.insert(target.id);
     if (target.accounted_end == 0) target.accounted_end = position;
-    target.seen += position;
+    target.arrivals += position;
     target.kept_positions += position;
     kept_bytes_ += weight_of(entry.content->payload);
     (position < target.confirmed_end ? confirmed_ : unconfirmed_).emplace(entry.kept_since, id);
@@ -170,7 +170,7 @@ void plumtree::store(stream& target, const broadcast_id& id, message entry, time
             emit(each, i_have{{id}, entry.round + 1});
         }
     }
-    target.kept.emplace_hint(target.kept.end(), position, std::move(entry));
+    target.messages.emplace_hint(target.messages.end(), position, std::move(entry));
 }
 
 void plumtree::send(node_id peer, const broadcast_id& id, const message& entry, time_point now) {
@@ -211,8 +211,9 @@ void plumtree::hear(node_id sender, const graft& body, time_point now) {
         if (it == streams_.end()) continue;
         stream& source = *it->second;
         const position_range wanted = detail::positions_of(each);
-        for (auto entry = source.kept.lower_bound(wanted.lower());
-             entry != source.kept.end() && entry->first < wanted.upper() && bytes <= limits_.window;
+        for (auto entry = source.messages.lower_bound(wanted.lower());
+             entry != source.messages.end() && entry->first < wanted.upper() &&
+             bytes <= limits_.window;
              ++entry) {
             send(sender, at_position(source.id, entry->first), entry->second, now);
             bytes += weight_of(entry->second.content->payload);
@@ -237,8 +238,11 @@ summary plumtree::summarize() const {
 
 void plumtree::hear(node_id sender, const summary& body, time_point now) {
     std::map<broadcast_id, position_set> remote;
+    // Bounds the work that one message causes. Later summaries bring the rest.
+    constexpr std::size_t new_streams_max = 10'000;
+    const std::size_t streams_max = streams_.size() + new_streams_max;
     for (const broadcast_range& each : body.kept) {
-        announce(sender, {each, UINT32_MAX}, now);
+        if (streams_.size() < streams_max) announce(sender, {each, UINT32_MAX}, now);
         remote[at_position(each.first, 0)] += detail::positions_of(each);
     }
     for (const broadcast_id& id : holding_) {
@@ -246,7 +250,7 @@ void plumtree::hear(node_id sender, const summary& body, time_point now) {
         std::vector<broadcast_range> lacking;
         detail::append_ranges(lacking, id, source.kept_positions - remote[id]);
         for (const broadcast_range& each : lacking)
-            emit(sender, i_have{each, source.kept.at(position_of(each.first)).round + 1});
+            emit(sender, i_have{each, source.messages.at(position_of(each.first)).round + 1});
     }
     forget_unused(now);
 }

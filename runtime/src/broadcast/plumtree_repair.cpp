@@ -27,7 +27,7 @@ void plumtree::set_due(stream& source, std::optional<time_point> due) {
 void plumtree::announce(node_id sender, const i_have& body, time_point now) {
     stream& source = stream_of(body.messages.first, now);
     const position_range positions = detail::positions_of(body.messages);
-    if (boost::icl::is_empty(positions) || boost::icl::contains(source.seen, positions)) return;
+    if (boost::icl::is_empty(positions) || boost::icl::contains(source.arrivals, positions)) return;
     if (source.until <= now) source.announcers.clear();
     if (source.announcers.empty()) {
         source.pause = options_.graft_again;
@@ -38,7 +38,7 @@ void plumtree::announce(node_id sender, const i_have& body, time_point now) {
     if (entry == source.announcers.end()) entry = source.announcers.insert(entry, {sender});
     const bool is_new = !boost::icl::contains(source.overdue, positions);
     entry->round = body.round;
-    entry->positions += position_set(positions) - source.seen;
+    entry->positions += position_set(positions) - source.arrivals;
     if (!is_new && source.until > now) return;
     source.until = later(now, options_.kept_for);
     const time_point due = later(now, options_.graft_after);
@@ -98,37 +98,37 @@ std::uint32_t plumtree::pin(node_id sender, const broadcast_range& range, time_p
     stream& source = stream_of(range.first, now);
     const position_range open = detail::positions_of(range);
     source.pinned_until = later(now, options_.kept_for);
-    for (auto it = source.kept.lower_bound(source.confirmed_end);
-         it != source.kept.end() && it->first < open.lower(); ++it) {
+    for (auto it = source.messages.lower_bound(source.confirmed_end);
+         it != source.messages.end() && it->first < open.lower(); ++it) {
         const dated_id entry{it->second.kept_since, at_position(source.id, it->first)};
         confirmed_.insert(unconfirmed_.extract(entry));
     }
     source.confirmed_end = std::max(source.confirmed_end, open.lower());
     if (!is_needed(tree_of(source.id))) return range.count;
     if (!source.announcers.empty() && !source.due) set_due(source, now);
-    const auto first = source.seen.find(open.lower());
-    if (first == source.seen.end()) return 0;
+    const auto first = source.arrivals.find(open.lower());
+    if (first == source.arrivals.end()) return 0;
     return static_cast<std::uint32_t>(std::min(first->upper(), open.upper()) - open.lower());
 }
 
 void plumtree::discard(const broadcast_id& id, bool has_expired) {
     stream& source = *streams_.at(at_position(id, 0));
     const std::uint64_t position = position_of(id);
-    kept_bytes_ -= weight_of(source.kept.extract(position).mapped().content->payload);
+    kept_bytes_ -= weight_of(source.messages.extract(position).mapped().content->payload);
     source.kept_positions -= position;
-    if (source.kept.empty()) holding_.erase(source.id);
+    if (source.messages.empty()) holding_.erase(source.id);
     if (!has_expired) return void(++losses_.evicted);
     // The earlier messages have expired on the other nodes too.
     source.strike({0, position});
     if (source.accounted_end == 0 || position <= source.accounted_end) return;
     const position_range passed(std::exchange(source.accounted_end, position), position);
     if (id.topic == 0 || subscribed_.contains(id.topic))
-        losses_.missed += boost::icl::length(position_set(passed) - source.seen);
+        losses_.missed += boost::icl::length(position_set(passed) - source.arrivals);
 }
 
 void plumtree::forget_old(time_point now) {
-    const auto has_expired = [&](const std::set<dated_id>& kept) {
-        return !kept.empty() && later(kept.begin()->first, options_.kept_for) <= now;
+    const auto has_expired = [&](const std::set<dated_id>& ids) {
+        return !ids.empty() && later(ids.begin()->first, options_.kept_for) <= now;
     };
     while (has_expired(confirmed_))
         discard(confirmed_.extract(confirmed_.begin()).value().second, true);
@@ -139,7 +139,7 @@ void plumtree::forget_old(time_point now) {
             discard(id, true);
             continue;
         }
-        source.kept.at(position_of(id)).kept_since = now;
+        source.messages.at(position_of(id)).kept_since = now;
         unconfirmed_.emplace(now, id);
     }
     while (kept_bytes_ > limits_.cache && !confirmed_.empty())
@@ -154,7 +154,7 @@ void plumtree::forget_unused(time_point now) {
     if (streams_.size() + trees_.size() < std::max(entries_usual, 2 * sweep_size_)) return;
     const auto is_old = [&](time_point used) { return later(used, 2 * options_.kept_for) <= now; };
     std::erase_if(streams_, [&](const auto& each) {
-        return is_old(each.second->used) && each.second->kept.empty() && !each.second->due;
+        return is_old(each.second->used) && each.second->messages.empty() && !each.second->due;
     });
     std::erase_if(trees_, [&](const auto& each) { return is_old(each.second.used); });
     sweep_size_ = streams_.size() + trees_.size();

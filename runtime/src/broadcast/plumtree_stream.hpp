@@ -55,7 +55,7 @@ struct plumtree::stream {
     struct announcer {
         node_id id;
         std::uint32_t round = 0;
-        detail::position_set positions{};  // never empty, and none is in `seen`
+        detail::position_set positions{};  // never empty, and none is in `arrivals`
     };
 
     [[nodiscard]] detail::position_set missing() const {
@@ -69,12 +69,14 @@ struct plumtree::stream {
         std::erase_if(announcers, [](const announcer& each) { return each.positions.empty(); });
     }
     /// The position after the highest that has arrived.
-    [[nodiscard]] std::uint64_t end() const { return seen.empty() ? 0 : seen.rbegin()->upper(); }
+    [[nodiscard]] std::uint64_t end() const {
+        return arrivals.empty() ? 0 : arrivals.rbegin()->upper();
+    }
 
     broadcast_id id;
     time_point used{};
-    detail::position_set seen{};
-    std::map<std::uint64_t, message> kept{};
+    detail::position_set arrivals{};
+    std::map<std::uint64_t, message> messages{};  // those that are kept
     detail::position_set kept_positions{};
     std::uint64_t confirmed_end = 0;
     time_point pinned_until = time_point::min();

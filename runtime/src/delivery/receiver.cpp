@@ -216,7 +216,8 @@ void reliable_receiver::node_started(node_id node, std::uint64_t incarnation) {
 }
 
 void reliable_receiver::heard(node_id node, time_point now) {
-    if (const auto it = sources_.find({node, 0}); it != sources_.end()) it->second.heard = now;
+    if (const auto it = sources_.find({node, 0}); it != sources_.end())
+        it->second.last_contact = now;
 }
 
 std::optional<time_point> reliable_receiver::next_due() const {
@@ -238,7 +239,8 @@ void reliable_receiver::on_hold_timeout(const stamped_id& id, time_point now) {
     if (!entry.waits_for.is_causal) return abandon(id, reason::waited_too_long);
     const stamped_id missing = entry.waits_for.id;
     const auto origin = sources_.find(missing.source);
-    const bool is_slow = origin != sources_.end() && now < later(origin->second.heard, hold_max_);
+    const bool is_slow =
+        origin != sources_.end() && now < later(origin->second.last_contact, hold_max_);
     // The dependency waits at its sender, or is held too and has its own deadline.
     if (is_slow || holds_causal(missing)) {
         deadlines_.erase({entry.deadline, id});

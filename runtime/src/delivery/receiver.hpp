@@ -113,7 +113,7 @@ class reliable_receiver {
         std::uint64_t floor_reported = 0;  // the sender's
         std::uint64_t overtaken = 0;       // causal ones up to here are delivered or refused
         sequence_window window;
-        time_point heard = time_point::min();
+        time_point last_contact = time_point::min();
     };
     /// A message that another one must not overtake.
     struct dependency {

@@ -152,7 +152,7 @@ std::optional<time_point> reliable_sender::loss_due(const path& route) const {
 
 /// Requires: a message is outstanding.
 time_point reliable_sender::absence_due() const {
-    return later(std::max(heard_, items_.begin()->second.created), limits_.absence);
+    return later(std::max(last_answer_, items_.begin()->second.created), limits_.absence);
 }
 
 std::optional<time_point> reliable_sender::next_due() const {
@@ -251,7 +251,7 @@ reliable_sender::changes reliable_sender::acknowledged(const acknowledgement& an
                                                        std::uint64_t channel, std::uint64_t echo,
                                                        time_point now) {
     if (answer.incarnation < incarnation_) return {};
-    heard_ = now;
+    last_answer_ = now;
     if (enter_incarnation(answer.incarnation, now)) return tick(now);
     const auto route = paths_.find({channel, static_cast<std::uint32_t>(echo % connections_max)});
     if (route != paths_.end() && echo / connections_max <= transmissions_)
@@ -289,7 +289,7 @@ reliable_sender::changes reliable_sender::acknowledged(const acknowledgement& an
 /// Returns whether it is new. It has then accepted none of the messages.
 bool reliable_sender::enter_incarnation(std::uint64_t incarnation, time_point now) {
     if (incarnation <= incarnation_) return false;
-    heard_ = std::max(heard_, now);
+    last_answer_ = std::max(last_answer_, now);
     const bool restarted = std::exchange(incarnation_, incarnation) != 0;
     while (restarted && !causal_.empty())
         give_up(items_.find(*causal_.begin()), loss::destination_restarted, now);
@@ -300,7 +300,7 @@ bool reliable_sender::enter_incarnation(std::uint64_t incarnation, time_point no
 
 reliable_sender::changes reliable_sender::reconnected(std::uint64_t incarnation, time_point now) {
     if (!enter_incarnation(incarnation, now) && (incarnation == 0 || incarnation == incarnation_)) {
-        heard_ = now;
+        last_answer_ = now;
         resend_all(now);
     }
     return tick(now);

@@ -78,7 +78,7 @@ class reliable_sender {
     [[nodiscard]] changes acknowledged(const acknowledgement&, std::uint64_t channel,
                                        std::uint64_t echo, time_point now);
     /// The destination has answered something else.
-    void heard(time_point now) { heard_ = now; }
+    void heard(time_point now) { last_answer_ = now; }
     /// The destination is reachable in this incarnation (0 if unknown).
     [[nodiscard]] changes reconnected(std::uint64_t incarnation, time_point now);
     /// Records the destination's incarnation.
@@ -177,7 +177,7 @@ class reliable_sender {
     std::uint64_t last_ = 0;
     std::uint64_t transmissions_ = 0;
     std::uint64_t incarnation_;
-    time_point heard_ = time_point::min();
+    time_point last_answer_ = time_point::min();
     changes changes_;  // of the current call
 };
 

@@ -42,6 +42,10 @@ TEST(published_tables, plumtree_sends_each_node_one_message_once_the_tree_has_gr
     expect_within(0, 0.02, rows, "  redundant messages a delivery");
 }
 
+TEST(published_tables, routes_lead_from_any_node_to_any_other) {
+    EXPECT_EQ(table("routes").size(), 6U);
+}
+
 TEST(published_tables, plumtree_churn_reaches_all_remaining_nodes) {
     const auto rows = table("plumtree-churn");
     expect_within(99.9, 100, rows, "delivered, %");

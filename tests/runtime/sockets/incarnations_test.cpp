@@ -292,7 +292,7 @@ TEST_F(nodes_that_come_back, receive_every_reliable_message_or_its_sender_is_not
         here.spawn<counting>("counter", received, repeated);
     });
     auto options = node_called("n2", log, {contact_at(n1->self().address)});
-    options.delivery.outstanding_max = 1'000;
+    options.queues.unacknowledged = 1'000 * (weight_of(payload()) + sizeof(number));
     const auto n2 = opened(options);
     ASSERT_TRUE(are_connected(*n1, *n2)) << log.text();
     std::atomic<int> rejected{0};

@@ -142,8 +142,8 @@ class context {
     }
 
     /// Sends asynchronously. The message may be lost, delayed or, under faults, duplicated or
-    /// corrupted. Order is preserved per node pair and channel. A fiber first waits while a queue on
-    /// the way is more than half full; see queue_limits.hpp.
+    /// corrupted. Order is preserved per node pair and channel. A fiber first waits while a queue
+    /// on the way is more than half full; see queue_limits.hpp.
     template <described T>
     void send(actor_id target, const T& message, const send_options& options = {}) {
         send_envelope(target, encoded(message), options);

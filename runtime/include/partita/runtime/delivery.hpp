@@ -28,7 +28,7 @@
 /// Dependencies through non-causal messages are not tracked.
 namespace partita {
 
-/// How messages are repeated; queue_limits has the sizes. Communicating nodes should use the same values.
+/// How messages are repeated; queue_limits has the sizes. All nodes should use the same values.
 struct delivery_options {
     duration retransmit_interval = std::chrono::seconds(1);       ///< before the second try; > 0
     duration retransmit_interval_max = std::chrono::seconds(30);  ///< back-off limit
