@@ -43,7 +43,10 @@ TEST(published_tables, plumtree_sends_each_node_one_message_once_the_tree_has_gr
 }
 
 TEST(published_tables, routes_lead_from_any_node_to_any_other) {
-    EXPECT_EQ(table("routes").size(), 6U);
+    const auto rows = table("routes");
+    expect_within(100, 100, rows, "first calls: answered, %");
+    expect_within(1, 300, rows, "  events for each call");
+    expect_within(100, 100, rows, "after a fifth has crashed: answered, %");
 }
 
 TEST(published_tables, plumtree_churn_reaches_all_remaining_nodes) {
