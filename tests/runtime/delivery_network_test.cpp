@@ -37,7 +37,7 @@ struct conditions {
     std::uint64_t blocked = 10;  // in 100 looks at a mailbox
     std::size_t held_max = SIZE_MAX;
     delivery_options options;
-    queue_limits limits{.absence = 1'000h};
+    queue_limits limits;
 };
 
 /// The test's record of one message.
@@ -360,6 +360,7 @@ conditions any_conditions() {
 
 RC_GTEST_PROP(delivery_network, without_restarts_each_message_arrives_once_and_in_order, ()) {
     conditions setup = any_conditions();
+    setup.limits.absence = 1'000h;
     network ran(setup);
     ran.run();
     judge(ran);
@@ -370,6 +371,7 @@ RC_GTEST_PROP(delivery_network, without_restarts_each_message_arrives_once_and_i
 
 RC_GTEST_PROP(delivery_network, without_deduplication_each_arrives_at_least_once, ()) {
     conditions setup = any_conditions();
+    setup.limits.absence = 1'000h;
     setup.options.deduplicate = false;
     network ran(setup);
     ran.run();
@@ -396,6 +398,7 @@ RC_GTEST_PROP(delivery_network, orders_hold_when_senders_give_up_and_receivers_s
 
 RC_GTEST_PROP(delivery_network, small_buffers_cost_time_but_no_message, ()) {
     conditions setup = any_conditions();
+    setup.limits.absence = 1'000h;
     setup.held_max = *rc::gen::inRange<std::size_t>(0, 4);
     network ran(setup);
     ran.run();
