@@ -20,6 +20,11 @@ constexpr const char* kinds_input = "kinds";
 /// The tolerance, the three switches, each bounded kind with its count, and the nodes.
 constexpr const char* limits_input = "plan";
 
+/// Other names are stored after `@`, because they may equal a kind of fault.
+bool is_numbered_node(std::string_view word) {
+    return word.starts_with('n') && parse_number(word.substr(1));
+}
+
 std::string encode_limits(const fault_plan& plan) {
     std::ostringstream text;
     text << plan.tolerance << ' ' << plan.membership << ' ' << plan.has_only_slow_disks << ' '
@@ -28,7 +33,8 @@ std::string encode_limits(const fault_plan& plan) {
         if (plan.allows(kind) && plan.most_of(kind) != fault_plan::unbounded)
             text << ' ' << to_text(kind) << ' ' << plan.most_of(kind);
     }
-    for (const node_id each : plan.nodes) text << ' ' << each.name();
+    for (const node_id each : plan.nodes)
+        text << (is_numbered_node(each.name()) ? " " : " @") << each.name();
     return text.str();
 }
 
@@ -41,8 +47,8 @@ fault_plan with_limits(const fault_plan& kinds, const std::string& text) {
     for (std::string word; words >> word;) {
         const result<fault_kind> kind = parse_fault_kind(word);
         if (std::uint32_t count = 0; kind && words >> count) plan.allow(*kind, count);
-        if (!kind && word.starts_with('n') && parse_number(word.substr(1)))
-            plan.nodes.emplace_back(word);
+        if (word.starts_with('@')) plan.nodes.emplace_back(word.substr(1));
+        if (is_numbered_node(word)) plan.nodes.emplace_back(word);
     }
     return plan;
 }

@@ -10,6 +10,7 @@
 #include <partita/runtime/message.hpp>
 #include <partita/schedules/codec.hpp>
 
+#include <partita/schedules/node_names.hpp>
 #include <partita/text/list.hpp>
 #include <partita/trials/drawn_arguments.hpp>
 #include <partita/trials/host_names.hpp>
@@ -91,9 +92,10 @@ result<void> check_nodes(const application& application, const schedule& input) 
                 site.relation() == site_relation::at && site.node() == node && !fits_clients;
             if (needs_server) names.erase(names.begin(), names.begin() + client_count);
             const std::string line = to_text(with_host_names(application.host_names, each));
-            const std::string expected = application.host_names.empty()
-                                             ? "n1 to " + names.back()
-                                             : "one of " + joined_names(names, host_of);
+            const std::string expected =
+                application.host_names.empty() && node_names_in(input).empty()
+                    ? "n1 to " + names.back()
+                    : "one of " + joined_names(names, host_of);
             return fail_in(
                 schedule_part::deviations, index,
                 {error_code::unknown_name,

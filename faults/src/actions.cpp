@@ -9,9 +9,11 @@
 #include <partita/faults/thread_site.hpp>
 #include <partita/runtime/thread_site_port.hpp>
 #include <partita/schedules/codec.hpp>
+#include <partita/schedules/node_names.hpp>
 #include <partita/schedules/site_windows.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
+#include <partita/text/number.hpp>
 
 namespace partita {
 
@@ -188,9 +190,9 @@ result<site_action> read_group(const deviation& line, site_action action) {
     const bool braced = words.size() >= 4 && words[1] == "{" && words.back() == "}";
     std::vector<node_id>& group = action.arguments.groups.emplace_back();
     for (std::size_t index = 2; braced && index + 1 < words.size(); ++index) {
-        if (!is_node(words[index]))
+        if (!is_node_word(words[index]))
             return reject(line, "expected a node such as n1, found '" + words[index] + "'");
-        group.emplace_back(words[index]);
+        group.push_back(node_named(words[index]));
     }
     if (group.empty()) return reject(line, "expected 'with' and nodes such as '{ n3 }'");
     return action;

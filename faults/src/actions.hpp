@@ -1,12 +1,14 @@
 #pragma once
 
 #include <partita/faults/fault_row.hpp>
-#include <partita/text/number.hpp>
+#include <partita/runtime/names.hpp>
 
 namespace partita {
 
-[[nodiscard]] inline bool is_node(std::string_view word) {
-    return word.starts_with('n') && !word.starts_with("n0") && parse_number(word.substr(1));
+/// Registers a long name, so that an error about an unknown node can print it.
+[[nodiscard]] inline node_id node_named(std::string_view word) {
+    remember_name(word);
+    return node_id(word);
 }
 
 /// The lines of fault_lines() that describe actions at sites.

@@ -4,6 +4,7 @@
 
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/kind.hpp>
+#include <partita/schedules/node_names.hpp>
 #include <partita/schedules/trial.hpp>
 #include <partita/text/assert.hpp>
 #include <partita/text/duration.hpp>
@@ -45,7 +46,7 @@ std::vector<step_form> all_step_forms() {
 }
 
 bool is_client_name(std::string_view word) {
-    return word.starts_with('c') && is_node("n" + std::string(word.substr(1)));
+    return word.starts_with('c') && parse_number(word.substr(1));
 }
 
 /// Parses the arguments of one fault; `problem_` holds the first error.
@@ -75,10 +76,9 @@ class word_reader {
                 out.node = node();
                 return;
             case fault_word::peer:
-                // Only the faults of programs affect the packets of clients.
-                if (!is_node(next()) && !(row_of(kind_).needs_program && is_client_name(next())))
+                if (!is_node_word(next()) || (form_.own != nullptr && form_.own->fits(next())))
                     return;
-                out.peer = node_id(next());
+                out.peer = node_named(next());
                 return skip();
             case fault_word::time:
                 return take_time(out.time);
@@ -105,11 +105,11 @@ class word_reader {
     }
     void skip() { rest_ = rest_.subspan(1); }
     node_id node() {
-        if (!is_node(next())) {
+        if (!is_node_word(next())) {
             reject("expected a node such as n1");
             return {};
         }
-        const node_id id(next());
+        const node_id id = node_named(next());
         skip();
         return id;
     }
@@ -254,7 +254,9 @@ bool fits_every_message(const fault_arguments&, const passing&) { return true; }
 std::vector<node_id> read_fault::nodes() const {
     std::vector<node_id> all;
     if (arguments.node != node_id{}) all.push_back(arguments.node);
-    if (arguments.peer && !is_client_name(arguments.peer->name())) all.push_back(*arguments.peer);
+    // Only the faults of programs affect the packets of clients.
+    if (arguments.peer && !(row_of(kind).needs_program && is_client_name(arguments.peer->name())))
+        all.push_back(*arguments.peer);
     for (const auto& group : arguments.groups) all.insert(all.end(), group.begin(), group.end());
     return all;
 }

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include <partita/faults/fault_row.hpp>
+#include <partita/schedules/node_names.hpp>
 #include <partita/text/assert.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/number.hpp>
@@ -24,6 +25,7 @@ std::vector<node_id> nodes_in(const schedule& base) {
     if (count == base.application.parameters.end()) return {};
     const std::size_t node_count = parse_number(count->second).value_or(0);
     std::vector<node_id> all;
+    for (const std::string& name : node_names_in(base)) all.emplace_back(name);
     for (std::size_t number = 1; number <= node_count; ++number)
         all.emplace_back("n" + std::to_string(number));
     return all;

@@ -6,6 +6,7 @@
 
 #include <partita/schedules/codec.hpp>
 
+#include <partita/schedules/node_names.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 
@@ -153,6 +154,14 @@ std::vector<fault_words> faults_of(const schedule& input) {
             fault_words fault{"fault", entry->name};
             append_words(fault, entry->arguments);
             faults.push_back(std::move(fault));
+        }
+    }
+    // Named nodes get the same letters as n1 to nN.
+    const std::vector<std::string> names = node_names_in(input);
+    for (fault_words& fault : faults) {
+        for (std::string& word : fault) {
+            const auto name = std::ranges::find(names, word);
+            if (name != names.end()) word = "n" + std::to_string(name - names.begin() + 1);
         }
     }
     return faults;

@@ -162,12 +162,12 @@ TEST(fault_table, invalid_faults_are_refused) {
         return read && !parse_fault(std::get<fault_step>(read->steps.at(0))).has_value();
     };
     for (const char* line : {"omission",
-                             "omission x",
+                             "omission 7",
                              "omission n1 n2 n3",
-                             "egress_delay n1 soon",
+                             "egress_delay n1 300",
                              "partition { n1 }",
                              "partition n1 n2",
-                             "partition { n1 } { x }",
+                             "partition { n1 } { 3s }",
                              "crash",
                              "crash n1 n2",
                              "end",
@@ -181,7 +181,7 @@ TEST(fault_table, invalid_faults_are_refused) {
                              "corruption n1 bit x",
                              "heal n1",
                              "byzantine n1",
-                             "crash n01"}) {
+                             "crash n/1"}) {
         EXPECT_TRUE(refused(line)) << line;
     }
     EXPECT_FALSE(refused("crash n1"));

@@ -11,17 +11,26 @@
 #include <partita/runtime/names.hpp>
 #include <partita/runtime/overlay.hpp>
 #include <partita/schedules/codec.hpp>
+#include <partita/schedules/node_names.hpp>
 #include <partita/sim/latency.hpp>
 #include <partita/sim/link_model.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/drawn_arguments.hpp>
+#include <partita/trials/host_names.hpp>
 #include <partita/trials/programs.hpp>
 #include <partita/trials/sampling.hpp>
 #include <partita/trials/worklist_notes.hpp>
 
 namespace partita {
 namespace {
+
+constexpr std::string_view expected_nodes = "a number, or distinct names separated by commas";
+
+bool are_distinct_names(const std::vector<std::string>& names) {
+    return std::ranges::all_of(names, is_valid_node_name) &&
+           std::set(names.begin(), names.end()).size() == names.size();
+}
 
 result<void> check_parameter(const application& application, const parameter& definition,
                              const std::string& value) {
@@ -33,10 +42,18 @@ result<void> check_parameter(const application& application, const parameter& de
                                                expected);
     };
     if (definition.name == "nodes") {
-        if (!parse_number(value, application.nodes_least, application.nodes_most)) {
+        // The nodes of programs have their names from elsewhere.
+        const auto names =
+            application.outside_nodes ? std::vector<std::string>{} : node_names_in(value);
+        if (!are_distinct_names(names)) return invalid(std::string(expected_nodes));
+        const std::string count = names.empty() ? value : std::to_string(names.size());
+        if (!parse_number(count, application.nodes_least, application.nodes_most)) {
             return invalid("a number from " + std::to_string(application.nodes_least) + " to " +
                            std::to_string(application.nodes_most));
         }
+        if (const auto word = std::ranges::find_if_not(names, is_node_word); word != names.end())
+            return invalid("names that are no number, duration or keyword, found '" + *word + "'");
+        for (const std::string& each : names) remember_name(each);
     } else if (definition.name == "seed") {
         if (!parse_number(value)) return invalid("a number from 0 to 18446744073709551615");
     } else if (definition.name == "latency") {
@@ -84,16 +101,23 @@ parsed_usage parse_usage(const std::string& noun, const std::string& text) {
     return usage;
 }
 
-/// Splits the parameter `nodes` at commas. Empty if it is a number.
-std::vector<std::string> node_names_in(std::string_view text) {
-    if (parse_number(text)) return {};
-    std::vector<std::string> names;
-    for (std::size_t from = 0; from <= text.size();) {
-        const std::size_t to = std::min(text.find(',', from), text.size());
-        names.emplace_back(text.substr(from, to - from));
-        from = to + 1;
+/// Renames n1 to nN in a workload to the nodes at these positions, unless they are such nodes.
+void rename_by_position(schedule& base, const std::vector<std::string>& names) {
+    name_map renaming;
+    for (std::size_t index = 0; index < names.size(); ++index) {
+        const std::string usual = "n" + std::to_string(index + 1);
+        if (std::ranges::count(names, usual) == 0) renaming[usual] = names[index];
     }
-    return names;
+    const auto rename = [&](std::string& word) {
+        if (const auto entry = renaming.find(word); entry != renaming.end()) word = entry->second;
+    };
+    base = with_renamed_nodes(renaming, std::move(base));
+    for (step& each : base.steps) {
+        auto* const request = std::get_if<command>(&each);
+        if (request == nullptr) continue;
+        rename(request->node);
+        for (std::string& word : request->arguments) rename(word);
+    }
 }
 
 bool may_follow_overlay(const application& application) {
@@ -150,11 +174,12 @@ result<read_fault> parse_fault(const application& application, const fault_step&
     std::vector<std::string>& words = fault->arguments.words;
     const bool arity_fits =
         words.size() >= definition.words_least && words.size() <= definition.words_most;
-    if (!arity_fits || (definition.on_node && !words.front().starts_with('n'))) {
+    if (!arity_fits || (definition.on_node && !is_node_word(words.front()))) {
         return fail(error_code::bad_input,
                     "'" + to_text(step{line}) + "': expected " + definition.usage);
     }
     if (definition.on_node) {
+        remember_name(words.front());
         fault->arguments.node = node_id(words.front());
         words.erase(words.begin());
     }
@@ -359,7 +384,10 @@ std::vector<parameter> common_parameters(const application& application) {
     if (application.overlay_usual == "none") overlays.insert(overlays.begin(), "none");
     for (const overlay_row& each : application.overlays) overlays.emplace_back(each.name);
     std::vector<parameter> all{
-        {"nodes", std::to_string(application.nodes_usual), "how many nodes, n1 to nN", {}},
+        {"nodes",
+         std::to_string(application.nodes_usual),
+         "how many nodes, n1 to nN, or their names",
+         {}},
         {"seed", "0", "seed for all simulated randomness", {}},
         {"latency",
          "1ms",
@@ -386,6 +414,7 @@ schedule undisturbed(const application& application,
     schedule base{{application.name, std::move(parameters)}, application.workload, {}};
     const auto config = settings_of(application, base.application);
     if (!config) return base;
+    rename_by_position(base, node_names_in(base));
     const std::vector<node_id> nodes = nodes_of(*config);
     for (step& each : base.steps) {
         auto* const request = std::get_if<command>(&each);
@@ -447,17 +476,9 @@ result<settings> deployed_settings_of(const application& application,
     const auto names = nodes_entry == parameters.end() ? std::vector<std::string>{}
                                                        : node_names_in(nodes_entry->second);
     if (names.empty()) return settings_of(application, reference);
-    std::set<std::string> unique_names;
-    for (const std::string& each : names) {
-        const auto fits = [](char byte) {
-            return is_digit(byte) || (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') ||
-                   byte == '-' || byte == '.' || byte == '_';
-        };
-        if (each.empty() || !std::ranges::all_of(each, fits) || !unique_names.insert(each).second)
-            return fail(error_code::bad_input,
-                        "nodes=" + nodes_entry->second +
-                            ": expected a number, or distinct names separated by commas");
-    }
+    if (!are_distinct_names(names))
+        return fail(error_code::bad_input,
+                    "nodes=" + nodes_entry->second + ": expected " + std::string(expected_nodes));
     reference.parameters["nodes"] = std::to_string(names.size());
     const auto config = settings_of(application, reference);
     if (!config) return config;

@@ -10,6 +10,7 @@
 #include <set>
 
 #include <partita/schedules/codec.hpp>
+#include <partita/schedules/node_names.hpp>
 #include <partita/text/list.hpp>
 #include <partita/trials/host_names.hpp>
 #include <partita/trials/programs.hpp>
@@ -31,8 +32,10 @@ bool has_node(const prepared_schedule& base, node_id id) {
 }
 
 tl::unexpected<error> unknown_node(const prepared_schedule& base, const std::string& name) {
-    return fail(error_code::unknown_name,
-                "unknown node '" + name + "': expected n1 to n" + std::to_string(base.nodes.size()),
+    const std::vector<std::string> names = node_names_in(base.settings.value("nodes"));
+    const std::string expected =
+        names.empty() ? "n1 to n" + std::to_string(base.nodes.size()) : "one of " + joined(names);
+    return fail(error_code::unknown_name, "unknown node '" + name + "': expected " + expected,
                 name);
 }
 
@@ -113,11 +116,18 @@ tl::unexpected<error> unknown_command(const application& app, const command& req
 
 result<prepared_step> prepare_command(const prepared_schedule& base, const command& request) {
     const command_definition* const definition = base.application->find_command(request.name);
+    if (definition == nullptr && request.node.empty() && has_node(base, node_id(request.name)))
+        return fail(error_code::unknown_name,
+                    "expected @" + request.name + " for a command of this node", request.name);
     if (definition == nullptr) return unknown_command(*base.application, request);
-    if (definition->on_node == request.node.empty())
+    if (!definition->on_node && !request.node.empty())
+        return fail(error_code::bad_input, "expected no node: " + definition->usage);
+    if (definition->on_node && request.node.empty()) {
+        const bool is_named = !node_names_in(base.settings.value("nodes")).empty();
+        const std::string first = is_named ? "@" + base.nodes.front().name() : "n1";
         return fail(error_code::bad_input,
-                    (definition->on_node ? "expected a node first: n1 " : "expected no node: ") +
-                        definition->usage);
+                    "expected a node first: " + first + " " + definition->usage);
+    }
     if (auto draw = draw_in(*definition, request)) {
         if (!request.node.empty() && !has_node(base, node_id(request.node)))
             return unknown_node(base, request.node);
@@ -302,9 +312,10 @@ overlay_factory overlay_of(const application& application, const settings& setti
     }
     if (!row.has_roles) return std::bind_front(make_overlay, options);
     const overlay_role client = client_among(nodes.size());
-    return [options, client](const peer_spec& self, std::uint64_t incarnation) {
+    return [options, client, server = nodes.front()](const peer_spec& self,
+                                                     std::uint64_t incarnation) {
         overlay_options node_options = options;
-        node_options.role = self.id == node_id("n1") ? overlay_role::server : client;
+        node_options.role = self.id == server ? overlay_role::server : client;
         return make_overlay(node_options, self, incarnation);
     };
 }

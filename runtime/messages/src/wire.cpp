@@ -3,6 +3,7 @@
 #include <charconv>
 #include <map>
 #include <mutex>
+#include <utility>
 
 #include <partita/runtime/message.hpp>
 #include <partita/runtime/names.hpp>
@@ -22,18 +23,29 @@ class long_names {
     }
     void add(std::uint64_t bits, std::string_view name) {
         const std::lock_guard guard(mutex_);
-        if (names_.size() < names_max) names_.emplace(bits, name);
+        insert(bits, name);
     }
     [[nodiscard]] std::string find(std::uint64_t bits) {
         const std::lock_guard guard(mutex_);
-        const auto it = names_.find(bits);
-        return it == names_.end() ? std::string() : it->second;
+        if (const auto it = names_.find(bits); it != names_.end()) return it->second;
+        const auto it = older_.find(bits);
+        if (it == older_.end()) return {};
+        std::string name = it->second;
+        insert(bits, name);
+        return name;
     }
 
    private:
+    /// A full table drops the names that were not used since it was last full.
+    void insert(std::uint64_t bits, std::string_view name) {
+        if (names_.size() >= names_max) older_ = std::exchange(names_, {});
+        names_.try_emplace(bits, name);
+    }
+
     static constexpr std::size_t names_max = 100'000;  // peers supply the names
     std::mutex mutex_;
     std::map<std::uint64_t, std::string> names_;
+    std::map<std::uint64_t, std::string> older_;
 };
 
 }  // namespace

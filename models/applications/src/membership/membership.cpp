@@ -141,10 +141,11 @@ std::optional<finding> all_are_connected(const evidence& trial) {
     // `static` does not repair links, so a leaving node may remove the only path.
     if (common::overlay_switches(trial).contains("static")) return std::nullopt;
     const all_views views = views_in(trial);
-    const bool lost_server = !views.contains(node_id("n1")) ||
-                             std::ranges::any_of(trial.history, [](const operation& it) {
-                                 return it.command.node == "n1" && it.command.name == "leave";
-                             });
+    const node_id server = trial.nodes.front();
+    const bool lost_server =
+        !views.contains(server) || std::ranges::any_of(trial.history, [&](const operation& it) {
+            return it.command.node == server.name() && it.command.name == "leave";
+        });
     if (trial.settings.is("overlay", "client-server") && lost_server) return std::nullopt;
     const std::optional<node_id> outsider = find_unreachable(views);
     if (!outsider || were_connected_recently(trial)) return std::nullopt;
