@@ -4,10 +4,12 @@
 #include <iterator>
 #include <optional>
 #include <span>
+#include <string>
 #include <utility>
 #include <vector>
 
 #include <partita/runtime/membership.hpp>
+#include <partita/runtime/names.hpp>
 #include <partita/runtime/overlay.hpp>
 
 #include "containers.hpp"
@@ -19,6 +21,27 @@ namespace partita::detail {
 /// Whether the contact is this node. A contact without an id is compared by address.
 [[nodiscard]] inline bool is_self(const peer_spec& contact, const peer_spec& self) {
     return contact.id == self.id || (contact.id == node_id{} && contact.address == self.address);
+}
+
+/// The spec of a node that is known by its id. The name is empty if this process has not learned
+/// it, because the placeholder of node_id::name() would name another node.
+[[nodiscard]] inline peer_spec spec_of(node_id id, const std::string& address = {}) {
+    std::string name = id.name();
+    if (node_id(name) != id) name.clear();
+    return {id, std::move(name), address, {}};
+}
+
+/// Lets node_id::name() return the name of a member that is never connected to this node.
+inline void remember_name_of(const peer_spec& node) {
+    if (node_id(node.name) == node.id) remember_name(node.name);
+}
+
+/// A message that needs no route, which the overlay may lack for a node that is not a member.
+template <described Message>
+[[nodiscard]] overlay_message datagram_of(node_id peer, const Message& message) {
+    overlay_message datagram = overlay_message::of(peer, message);
+    datagram.is_letter = true;
+    return datagram;
 }
 
 /// Replaces a sorted list of members, and sets `out.joined` and `out.left` to the difference.

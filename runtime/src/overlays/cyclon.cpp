@@ -80,6 +80,7 @@ cyclon_words::entry cyclon::take_partner() {
 /// The partner is removed first, so an unresponsive one is forgotten.
 void cyclon::wake(std::uint32_t) {
     wake_after(options_.every, 0);
+    if (awaited_ != node_id{}) note_failure(awaited_);
     fill_neighbours();
     if (++rounds_ % rounds_per_renewal == 0) replace_oldest_neighbour();
     if (entries_.empty()) return;
@@ -89,22 +90,26 @@ void cyclon::wake(std::uint32_t) {
     cyclon_words::shuffle request{sent_};
     request.nodes.push_back({self(), 0});
     say(partner.peer, request);
+    awaited_ = partner.peer.id;
 }
 
 void cyclon::on(node_id sender, const cyclon_words::shuffle& message) {
+    std::erase_if(failures_, [&](const failure& each) { return each.peer == sender; });
     std::vector<entry> sent = random_entries(options_.shuffle);
     const auto asker = std::ranges::find(message.nodes, peer_address{sender, {}}, &entry::peer);
     if (asker != message.nodes.end()) say(asker->peer, cyclon_words::shuffle_reply{sent});
     merge(message.nodes, sent);
 }
 
-void cyclon::on(node_id, const cyclon_words::shuffle_reply& message) {
+void cyclon::on(node_id sender, const cyclon_words::shuffle_reply& message) {
+    if (sender == awaited_) awaited_ = {};
+    std::erase_if(failures_, [&](const failure& each) { return each.peer == sender; });
     merge(message.nodes, sent_);
 }
 
 void cyclon::merge(const std::vector<entry>& nodes, std::vector<entry>& sent) {
     for (const entry& each : nodes) {
-        if (knows(each.peer)) continue;
+        if (knows(each.peer) || precedes_failure(each)) continue;
         while (entries_.size() >= options_.view && !sent.empty()) {
             const peer_address peer = sent.back().peer;
             sent.pop_back();
@@ -113,6 +118,20 @@ void cyclon::merge(const std::vector<entry>& nodes, std::vector<entry>& sent) {
         if (entries_.size() < options_.view) entries_.push_back(each);
     }
     fill_neighbours();
+}
+
+void cyclon::note_failure(node_id peer) {
+    if (peer == awaited_) awaited_ = {};
+    std::erase_if(entries_, [&](const entry& each) { return each.peer.id == peer; });
+    std::erase_if(failures_, [&](const failure& each) { return each.peer == peer; });
+    if (failures_.size() >= options_.view) failures_.erase(failures_.begin());
+    failures_.push_back({peer, rounds_});
+}
+
+/// An entry misses a round if it moves to a node whose round has passed, hence the margin.
+bool cyclon::precedes_failure(const entry& candidate) const {
+    const auto it = std::ranges::find(failures_, candidate.peer.id, &failure::peer);
+    return it != failures_.end() && candidate.age >= (rounds_ - it->round) / 2;
 }
 
 // ---- neighbours --------------------------------------------------------------------------------
@@ -136,11 +155,12 @@ void cyclon::replace_oldest_neighbour() {
 }
 
 void cyclon::found(const peer_address& peer) {
+    std::erase_if(failures_, [&](const failure& each) { return each.peer == peer.id; });
     if (view().size() < options_.connected) connect(peer);
 }
 
 void cyclon::lost(const peer_address& peer) {
-    std::erase_if(entries_, [&](const entry& each) { return each.peer == peer; });
+    note_failure(peer.id);
     if (!connects_to(peer)) return;
     release(peer);
     fill_neighbours();

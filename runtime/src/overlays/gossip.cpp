@@ -232,6 +232,7 @@ void gossip_overlay::on(const peer_said& event, overlay_actions& out) {
 void gossip_overlay::store(membership_record record, node_id source, overlay_actions& out) {
     const node_id id = record.node.id;
     const auto [pos, is_new] = records_.try_emplace(id);
+    if (is_new) remember_name_of(record.node);
     entry& slot = pos->second;
     // Redial a node that came back at another address.
     if (!is_new && !(slot.record.node == record.node)) requested_.erase(id);

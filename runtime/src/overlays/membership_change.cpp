@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <iterator>
+#include <map>
 #include <utility>
 
 #include <partita/runtime/context_access.hpp>
@@ -59,8 +60,14 @@ void membership_actor::initiate(const overlay_wish& wish) {
     if (!options) return;
     if (row_of(*options).has_roles && update.given.empty()) update.given = {home_.overlay->self()};
     if (row_of(*options).takes_all) {
+        // With addresses, because a node need not have been connected to its successor.
+        std::map<node_id, std::string> addresses{{home_.id, home_.overlay->self().address}};
+        for (const generation& instance : running_) {
+            for (const peer_spec& each : instance.protocol->contacts())
+                addresses[each.id] = each.address;
+        }
         for (const node_id each : home_.overlay->members())
-            update.given.push_back(contact_named(each.name()));
+            update.given.push_back(spec_of(each, addresses[each]));
     }
     adopt(update);
 }
@@ -71,6 +78,7 @@ bool membership_actor::adopt(const overlay_change& update) {
     if (!options) return false;
     next_ = *options;
     change_ = update;
+    for (const peer_spec& each : update.given) remember_name_of(each);
     home_.peers.switches->last_target = update.overlay;
     adopted_at_ = home_.now();
     switched_.clear();
@@ -138,9 +146,7 @@ void membership_actor::announce(node_id peer, bool asks) {
     update.from = home_.overlay->self();
     update.links = runs_newest() && running_.back().wanted.contains(peer);
     update.asks = asks && !has_left_;
-    overlay_message datagram = overlay_message::of(peer, checked(std::move(update)));
-    datagram.is_letter = true;  // there may be no route yet
-    send(std::move(datagram), 0);
+    send(datagram_of(peer, checked(std::move(update))), 0);
 }
 
 /// Reports a connected peer to the newest overlay, if either side has requested the link.

@@ -1,5 +1,7 @@
 #include <algorithm>
+#include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
@@ -84,8 +86,22 @@ constexpr std::uint32_t offer_timer = UINT32_MAX;  // strategies number their ti
 constexpr std::size_t lost_max = 8;
 /// A faster reconnect indicates a race between both ends, not a failure.
 constexpr duration outage_min = std::chrono::milliseconds(250);
+constexpr std::size_t departed_max = 16;
+constexpr std::size_t removals_max = 256;
 
 }  // namespace
+
+/// Floods the overlay when a node removes another, so that all views drop it. It is also sent to
+/// the removed node whenever that connects. That node decides whether it must leave.
+struct member_removal {
+    node_id who;
+    std::uint64_t number = 0;       ///< identifies the removal
+    std::uint64_t incarnation = 0;  ///< the latest that a node on the way knew; 0: none
+    duration age{0};                ///< for how long the sender has known of the removal
+    std::uint32_t hops = 0;
+    std::uint64_t check = 0;  ///< see checked()
+};
+PARTITA_MESSAGE(member_removal, who, number, incarnation, age, hops, check)
 
 /// Adapts a membership_strategy to the overlay interface.
 class strategy_overlay final : public overlay {
@@ -134,7 +150,7 @@ class strategy_overlay final : public overlay {
     [[nodiscard]] std::vector<peer_spec> absent() const override {
         std::vector<peer_spec> down;
         for (const dated_peer& each : lost_)
-            down.push_back({each.peer.id, each.peer.id.name(), each.peer.address, {}});
+            down.push_back(detail::spec_of(each.peer.id, each.peer.address));
         return down;
     }
 
@@ -149,8 +165,15 @@ class strategy_overlay final : public overlay {
             erase_peer(lost_, each);
         }
         std::erase_if(out.release, [&](node_id each) { return holds({each, {}}); });
-        if (!out.connect.empty() || !out.release.empty() || !out.disconnect.empty()) {
+        const bool is_directed = strategy_->has_directed_links();
+        const bool is_link_event =
+            std::holds_alternative<peer_found>(event) || std::holds_alternative<peer_lost>(event);
+        if (!out.connect.empty() || !out.release.empty() || !out.disconnect.empty() ||
+            (is_directed && is_link_event)) {
             std::vector<node_id> current = neighbours();
+            if (is_directed) {
+                for (const auto& [id, number] : connected_) detail::set_listed(current, id, true);
+            }
             detail::set_listed(current, self_.id, true);
             detail::update_members(members_, std::move(current), out);
         }
@@ -162,6 +185,11 @@ class strategy_overlay final : public overlay {
    private:
     struct dated_peer {
         peer_address peer;
+        time_point since;
+    };
+
+    struct dated_removal {
+        member_removal notice;
         time_point since;
     };
 
@@ -194,7 +222,7 @@ class strategy_overlay final : public overlay {
             lost_.push_back({contact, strategy_->now()});
             return out.connect.push_back(request.contact);
         }
-        has_left_ = false;
+        if (std::exchange(has_left_, false)) rejoined_at_ = strategy_->now();
         for (const std::uint32_t each : std::exchange(deferred_timers_, {})) strategy_->wake(each);
         std::erase(contacts_, request.contact);
         contacts_.push_back(request.contact);
@@ -210,15 +238,58 @@ class strategy_overlay final : public overlay {
     }
 
     void on(const leave_asked& request, overlay_actions& out) {
-        if (request.who != self_.id) {
-            strategy_->lost({request.who, {}});
-            return out.disconnect.push_back(request.who);
+        if (request.who == self_.id) return depart(out);
+        if (request.life != 0) return forget(request.who, out);  // it has left by itself
+        if (has_left_) return;
+        const std::uint64_t origin = mix_bits(self_.id.bits() + mix_bits(strategy_->incarnation_));
+        on_removal({.who = request.who, .number = origin + ++removals_started_}, {}, out);
+    }
+
+    void forget(node_id peer, overlay_actions& out) {
+        strategy_->lost({peer, {}});
+        out.disconnect.push_back(peer);
+    }
+
+    void on_removal(member_removal notice, node_id sender, overlay_actions& out) {
+        const bool is_own = notice.who == self_.id;
+        if (is_own && notice.incarnation != strategy_->incarnation_) return;
+        const auto is_same = [&](const auto& each) { return each.notice.number == notice.number; };
+        if (std::ranges::any_of(removals_, is_same) || notice.hops++ > relays_most()) return;
+        notice.incarnation = std::max(notice.incarnation, incarnation_of(notice.who));
+        if (removals_.size() >= removals_max) removals_.erase(removals_.begin());
+        removals_.push_back({notice, strategy_->now()});
+        if (has_left_ || (is_own && rejoined_at_ && notice.age > strategy_->now() - *rejoined_at_))
+            return;
+        for (const auto& [id, incarnation] : connected_) {
+            if (id != sender) send_removal(id, removals_.back(), out);
         }
+        if (is_own) return depart(out);
+        std::erase_if(contacts_, [&](const peer_spec& each) { return each.id == notice.who; });
+        forget(notice.who, out);
+    }
+
+    void send_removal(node_id peer, const dated_removal& removal, overlay_actions& out) const {
+        member_removal notice = removal.notice;
+        notice.age = strategy_->now() - removal.since;
+        out.messages.push_back(detail::datagram_of(peer, checked(notice)));
+    }
+
+    /// 0 if the peer is neither connected nor among the last that were lost.
+    [[nodiscard]] std::uint64_t incarnation_of(node_id peer) const {
+        if (const auto it = connected_.find(peer); it != connected_.end()) return it->second;
+        std::uint64_t latest = 0;
+        for (const auto& [id, incarnation] : departed_) {
+            if (id == peer) latest = incarnation;
+        }
+        return latest;
+    }
+
+    void depart(overlay_actions& out) {
         strategy_->leave();
         has_left_ = true;
         contacts_.clear();
         for (const peer_address& each : std::vector(strategy_->view())) strategy_->disconnect(each);
-        for (const node_id each : connected_) out.disconnect.push_back(each);
+        for (const auto& [id, incarnation] : connected_) out.disconnect.push_back(id);
         for (const dated_peer& each : lost_) out.disconnect.push_back(each.peer.id);
         connected_.clear();
         lost_.clear();
@@ -227,11 +298,20 @@ class strategy_overlay final : public overlay {
     void on(const peer_found& event, overlay_actions& out) {
         const peer_address peer{event.peer.id, event.peer.address};
         if (has_left_) return out.disconnect.push_back(peer.id);
-        connected_.insert(peer.id);
+        // With directed links, a restarted node cannot restore the links that led to it.
+        const std::uint64_t previous = incarnation_of(peer.id);
+        const bool has_restarted =
+            strategy_->has_directed_links() && previous != 0 && previous != event.incarnation;
+        connected_[peer.id] = event.incarnation;
+        for (const dated_removal& each : removals_) {
+            if (each.notice.who == peer.id && each.notice.incarnation == event.incarnation)
+                send_removal(peer.id, each, out);
+        }
         strategy_->found(peer);
         const auto it = std::ranges::find(lost_, peer, &dated_peer::peer);
         if (it != lost_.end()) {
-            if (strategy_->now() - it->since >= outage_min) strategy_->regained(peer);
+            if (has_restarted || strategy_->now() - it->since >= outage_min)
+                strategy_->regained(peer);
             lost_.erase(it);
             offer(peer, out);
         }
@@ -255,7 +335,10 @@ class strategy_overlay final : public overlay {
     }
 
     void on(const peer_lost& event, overlay_actions& out) {
-        connected_.erase(event.peer);
+        if (const auto link = connected_.extract(event.peer); link && !event.is_well) {
+            if (departed_.size() >= departed_max) departed_.erase(departed_.begin());
+            departed_.emplace_back(link.key(), link.mapped());
+        }
         if (has_left_) return;
         const auto& view = strategy_->view();
         const auto it = std::ranges::find(view, event.peer, &peer_address::id);
@@ -280,6 +363,8 @@ class strategy_overlay final : public overlay {
     }
 
     void on(const peer_said& event, overlay_actions& out) {
+        if (const auto notice = detail::verified<member_removal>(*event.type, *event.content))
+            return on_removal(*notice, event.from, out);
         if (has_left_) return;
         if (const auto probe = detail::decoded<distance_probe>(*event.type, *event.content))
             return strategy_->hear_probe(event.from, *probe);
@@ -327,8 +412,12 @@ class strategy_overlay final : public overlay {
     peer_spec self_;
     std::vector<peer_spec> contacts_;
     duration interval_;
-    std::set<std::string> unidentified_;  // addresses of contacts with unknown ids
-    std::set<node_id> connected_;
+    std::set<std::string> unidentified_;          // addresses of contacts with unknown ids
+    std::map<node_id, std::uint64_t> connected_;  // with their incarnations
+    std::vector<std::pair<node_id, std::uint64_t>> departed_;  // the last that were lost
+    std::vector<dated_removal> removals_;                      // the latest
+    std::uint64_t removals_started_ = 0;
+    std::optional<time_point> rejoined_at_;
     // The last few lost neighbours. They are redialled and then rejoined, because they may lead to
     // the other side of a partition.
     std::vector<dated_peer> lost_;

@@ -55,7 +55,8 @@ TEST_P(strategy, keeps_all_connected_through_churn_and_faults) {
 INSTANTIATE_TEST_SUITE_P(
     of_ours, strategy,
     testing::Values("hyparview", "hyparview:active=3,warm=2", "hyparview:active=3,xbot=yes",
-                    "cyclon", "cyclon:connected=3", "scamp", "scamp-v2", "hiscamp"),
+                    "cyclon", "cyclon:connected=3", "scamp", "scamp-v2", "hiscamp", "ring",
+                    "static"),
     [](const auto& entry) {
         std::string name = entry.param;
         std::replace_if(
@@ -84,6 +85,21 @@ TEST(a_node_that_left, is_not_dialled_indefinitely) {
         if (is_late && each.type != nullptr && each.type->name == "membership_peer_up") ++connected;
     }
     EXPECT_EQ(connected, 0U);
+}
+
+verdict verdict_of(const std::string& text) {
+    return run(membership::views(), parse_schedule("app membership " + text + "\n").value())
+        .verdict;
+}
+
+TEST(a_node_that_left, is_dropped_by_a_static_neighbour_that_missed_the_announcement) {
+    EXPECT_EQ(verdict_of("nodes=3 overlay=static\nfault send_omission n2\nn2 leave\nwait 15s\n"
+                         "fault end send_omission n2"),
+              verdict::holds);
+}
+
+TEST(a_node_that_left, is_forgotten_by_cyclon_views_that_have_free_slots) {
+    EXPECT_EQ(verdict_of("overlay=cyclon\nwait 60s\nn2 leave\nfault crash n5"), verdict::holds);
 }
 
 explore_outcome explore_fault_kind(fault_kind kind, const std::string& overlay) {

@@ -170,6 +170,8 @@ class youngest_first final : public cyclon {
         entries().erase(youngest);
         return partner;
     }
+    /// As in the paper, which relies on the choice of the partner alone.
+    [[nodiscard]] bool precedes_failure(const entry&) const override { return false; }
 };
 
 /// H9: keeps a subscription with a fixed probability, regardless of view size.

@@ -9,6 +9,7 @@
 
 #include <partita/runtime/context.hpp>
 #include <partita/runtime/cyclon.hpp>
+#include <partita/runtime/hyparview.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/runtime/overlay.hpp>
 #include <partita/runtime/overlay_change.hpp>
@@ -39,6 +40,8 @@ struct belong {
 PARTITA_MESSAGE(belong, does)
 
 constexpr std::string_view sampler_name = "onlooker";
+/// Long enough for several of a strategy's periodic rounds.
+constexpr duration settle_time = std::chrono::minutes(2);
 
 /// Samples the views of its node and executes leave and join.
 class view_sampler {
@@ -95,10 +98,9 @@ all_views views_in(const evidence& trial) {
     return last;
 }
 
-/// Returns a node that is unreachable from the first, if any.
-std::optional<node_id> find_unreachable(const all_views& views) {
-    if (views.empty()) return std::nullopt;
-    std::set<node_id> reached{views.begin()->first};
+/// Returns the nodes that `first` can reach, over links in either direction.
+std::set<node_id> group_of(const all_views& views, node_id first) {
+    std::set<node_id> reached{first};
     for (std::size_t before = 0; before != reached.size();) {
         before = reached.size();
         for (const auto& [node, view] : views) {
@@ -109,6 +111,13 @@ std::optional<node_id> find_unreachable(const all_views& views) {
             }
         }
     }
+    return reached;
+}
+
+/// Returns a node that is unreachable from the first, if any.
+std::optional<node_id> find_unreachable(const all_views& views) {
+    if (views.empty()) return std::nullopt;
+    const std::set<node_id> reached = group_of(views, views.begin()->first);
     for (const auto& [node, view] : views) {
         if (!reached.contains(node)) return node;
     }
@@ -132,12 +141,19 @@ bool were_connected_recently(const evidence& trial) {
     return false;
 }
 
-bool has_used(const evidence& trial, const std::string& overlay) {
-    return trial.settings.is("overlay", overlay) ||
-           common::overlay_switches(trial).contains(overlay);
+/// A group whose views are filled by its own members admits no other node. Returns whether that
+/// explains the split: the nodes that have a free slot can all reach each other.
+bool are_groups_closed(const all_views& views, std::size_t view_full) {
+    std::set<node_id> open_group;
+    for (const auto& [node, view] : views) {
+        if (view.neighbours.size() >= view_full) continue;
+        if (open_group.empty()) open_group = group_of(views, node);
+        if (!open_group.contains(node)) return false;
+    }
+    return true;
 }
 
-std::optional<finding> all_are_connected(const evidence& trial) {
+std::optional<finding> all_are_connected(const evidence& trial, const promises& limits) {
     // `static` does not repair links, so a leaving node may remove the only path.
     if (common::overlay_switches(trial).contains("static")) return std::nullopt;
     const all_views views = views_in(trial);
@@ -149,6 +165,8 @@ std::optional<finding> all_are_connected(const evidence& trial) {
     if (trial.settings.is("overlay", "client-server") && lost_server) return std::nullopt;
     const std::optional<node_id> outsider = find_unreachable(views);
     if (!outsider || were_connected_recently(trial)) return std::nullopt;
+    if (common::overlay_switches(trial).empty() && are_groups_closed(views, limits.closed_at))
+        return std::nullopt;
     return finding{"not connected", "there is no way from " + views.begin()->first.name() + " to " +
                                         outsider->name()};
 }
@@ -156,12 +174,9 @@ std::optional<finding> all_are_connected(const evidence& trial) {
 std::optional<finding> views_are_current(const evidence& trial) {
     const all_views views = views_in(trial);
     const std::set<node_id> up = common::live_nodes(trial);
-    // A ring never announces that a node leaves, and `static` only once.
-    const bool keeps_leavers = has_used(trial, "ring") || has_used(trial, "static");
     for (const auto& [node, view] : views) {
         if (common::contains(view.neighbours, node) || common::contains(view.known, node))
             return finding{"has itself in its view", node.name()};
-        if (keeps_leavers) continue;
         for (const node_id each : view.neighbours) {
             if (!views.contains(each) && (up.contains(each) || !view.waits))
                 return finding{"a neighbour that is gone", node.name() + " has " + each.name()};
@@ -243,7 +258,10 @@ application_builder membership_application(std::function<promises(const settings
                   .run = run_change,
                   .arguments = no_arguments()})
         .workload({"wait 10s"})
-        .always("connected", "every node can reach every other node", all_are_connected)
+        .always("connected", "every node can reach every other node",
+                [limits](const evidence& trial) {
+                    return all_are_connected(trial, limits(trial.settings));
+                })
         .always("in-step", "no view contains a node that has left", views_are_current)
         .always("bounds", "views meet the strategy's guarantees",
                 [limits = std::move(limits)](const evidence& trial) {
@@ -251,19 +269,29 @@ application_builder membership_application(std::function<promises(const settings
                 })
         .always("quiet", "at most 5,000 events per node and minute, plus 5,000 per overlay switch",
                 is_quiet)
-        // Long enough for several of a strategy's periodic rounds.
-        .bounds({.settle_max = std::chrono::minutes(2)});
+        .bounds({.settle_max = settle_time});
 }
 
-/// If all nodes fit into one view, Cyclon's shuffles copy entries instead of exchanging them,
-/// including those of departed nodes.
-bool forgets(const settings& settings) {
+/// The options of the trial's overlay, if it has this name.
+template <typename Options>
+std::optional<Options> options_of(const settings& settings, std::string_view name) {
     const std::string& overlay = settings.value("overlay");
-    if (!overlay.starts_with("cyclon")) return false;
     const std::size_t colon = overlay.find(':');
+    const std::string_view strategy = std::string_view(overlay).substr(0, colon);
+    if (strategy != name) return std::nullopt;
     const auto options =
-        parse_options(colon == overlay.npos ? "" : overlay.substr(colon + 1), cyclon_options{});
-    return options && options->view + 3 <= settings.number("nodes");
+        parse_options(colon == overlay.npos ? "" : overlay.substr(colon + 1), Options{});
+    return options ? std::optional(*options) : std::nullopt;
+}
+
+/// Cyclon tests one entry per shuffle, so it needs time to go through a view.
+bool forgets(const settings& settings) {
+    constexpr std::size_t spare_rounds = 2;
+    auto options = options_of<cyclon_options>(settings, "cyclon");
+    if (!options) options = options_of<cyclon_options>(settings, "cyclon-youngest-first");
+    if (!options) return false;
+    const std::size_t entries = std::min<std::size_t>(options->view, settings.number("nodes") - 1);
+    return entries + spare_rounds <= static_cast<std::size_t>(settle_time / options->every);
 }
 
 }  // namespace
@@ -282,10 +310,12 @@ application views() {
         // entries, or at least 86 if views are unbalanced.
         const std::size_t nodes = settings.number("nodes");
         const bool is_large = overlay.starts_with("scamp") && nodes >= 200;
+        const auto plain = options_of<hyparview_options>(settings, "hyparview");
         return promises{.symmetric = is_hyparview,
                         .disjoint = is_hyparview,
                         .view_most = is_large ? nodes / 3 : SIZE_MAX,
-                        .forgets = forgets(settings)};
+                        .forgets = forgets(settings),
+                        .closed_at = plain ? plain->active : SIZE_MAX};
     });
     for (const overlay_row& each : variants()) builder.overlay(each);
     return builder.overlay_usual("hyparview");

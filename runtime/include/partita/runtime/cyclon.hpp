@@ -66,6 +66,10 @@ PARTITA_MESSAGE(shuffle_reply, nodes)
 /// Cyclon (Voulgaris, Gavidia, van Steen, JNSM 2005): constantly changing views, known(), form a
 /// random graph. Shuffles are datagrams, since a connection would be used only once. Neighbours are
 /// a few current or former view entries, replaced periodically.
+///
+/// If views have free slots, a shuffle copies entries instead of exchanging them, and a departed
+/// node would return from another view. A node therefore refuses the entries that a peer created
+/// before it failed.
 class cyclon
     : public strategy_of<cyclon, cyclon_words::join, cyclon_words::walk, cyclon_words::welcome,
                          cyclon_words::shuffle, cyclon_words::shuffle_reply> {
@@ -81,6 +85,7 @@ class cyclon
     void lost(const peer_address&) override;
     [[nodiscard]] std::vector<peer_address> known() const override;
     [[nodiscard]] bool is_alone() const override { return entries_.empty(); }
+    [[nodiscard]] bool has_directed_links() const override { return true; }
 
     virtual void on(node_id sender, const cyclon_words::join&);
     virtual void on(node_id sender, const cyclon_words::walk&);
@@ -92,6 +97,8 @@ class cyclon
     using entry = cyclon_words::entry;
     /// Removes and returns the next shuffle partner. Requires: the view is not empty.
     [[nodiscard]] virtual entry take_partner();
+    /// Whether to refuse the entry, because its node has failed since it created it.
+    [[nodiscard]] virtual bool precedes_failure(const entry&) const;
     [[nodiscard]] std::vector<entry>& entries() { return entries_; }
 
    private:
@@ -102,11 +109,19 @@ class cyclon
     void merge(const std::vector<entry>&, std::vector<entry>& sent);
     void fill_neighbours();
     void replace_oldest_neighbour();
+    void note_failure(node_id);
+
+    struct failure {
+        node_id peer;
+        std::uint32_t round = 0;
+    };
 
     cyclon_options options_;
     std::vector<entry> entries_;
-    std::vector<entry> sent_;   // in the last shuffle
-    std::uint32_t rounds_ = 0;  // of shuffles
+    std::vector<entry> sent_;        // in the last shuffle
+    std::uint32_t rounds_ = 0;       // of shuffles
+    node_id awaited_;                // the partner of the last shuffle, until it replies
+    std::vector<failure> failures_;  // the latest; at most options_.view
 };
 
 }  // namespace partita

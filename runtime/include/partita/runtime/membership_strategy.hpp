@@ -86,6 +86,9 @@ class membership_strategy {
     [[nodiscard]] virtual std::vector<peer_address> known() const { return {}; }
     /// Whether the node must join again.
     [[nodiscard]] virtual bool is_alone() const { return view_.empty(); }
+    /// Whether a neighbour need not have this node in its view. Broadcasts and routes then use a
+    /// link in both directions, so that they reach a node that is in no view.
+    [[nodiscard]] virtual bool has_directed_links() const { return false; }
 
     /// Returns the distance to a node. Without an oracle, probes measure it.
     using distance_oracle = std::function<duration(const peer_address&)>;

@@ -176,7 +176,7 @@ class preset_overlay final : public overlay {
 /// | `client_server` | servers with all, clients with all servers they     | gossiped          |
 /// |                 | know; servers relay what clients say to each other  | (guests: partial) |
 /// | `static_links`  | who was joined with whom                            | own links, no more|
-/// | `ring`          | each with the next that is up; messages go round    | given at the start|
+/// | `ring`          | each with the next that is up; messages go round    | given; gossiped   |
 /// | `hyparview`     | each with a few; see hyparview.hpp                  | partial           |
 /// | `cyclon`        | each with a few of a view that changes all the time | partial           |
 /// | `scamp`, `scamp_v2`, `hiscamp` | each with some (c + 1) ln n; scamp.hpp | partial         |
@@ -204,7 +204,7 @@ struct overlay_options;
 struct overlay_row {
     std::string_view name;  ///< `full-mesh`
     bool has_roles;         ///< servers and clients
-    bool takes_all;         ///< contacts are the complete, fixed membership
+    bool takes_all;         ///< contacts are all initial members
     std::unique_ptr<overlay> (*make)(peer_spec self, std::uint64_t incarnation,
                                      const overlay_options&);
     /// Returns the shortest form of the settings, or an error. Null if there are none.

@@ -107,6 +107,7 @@ class scamp
     void lost(const peer_address&) override;
     void regained(const peer_address&) override;
     void measured(const peer_address&, duration) override;
+    [[nodiscard]] bool has_directed_links() const override { return true; }
 
     virtual void on(node_id sender, const scamp_words::subscribe&);
     virtual void on(node_id sender, const scamp_words::accepted&);

@@ -14,6 +14,8 @@ struct promises {
     std::size_t view_most = SIZE_MAX;   ///< maximum number of neighbours
     std::size_t known_most = SIZE_MAX;  ///< maximum size of known()
     bool forgets = false;               ///< departed nodes eventually leave known()
+    /// A node with this many neighbours admits no other, so a group of such nodes may stay apart.
+    std::size_t closed_at = SIZE_MAX;
 };
 
 /// The application `membership`: nodes that run only an overlay. It tests any membership strategy
