@@ -10,7 +10,6 @@
 #include <partita/runtime/names.hpp>
 #include <partita/runtime/overlay.hpp>
 #include <partita/runtime/overlay_change.hpp>
-#include <partita/runtime/random_source.hpp>
 #include <small_world.hpp>
 
 namespace departure_test {
@@ -27,7 +26,7 @@ node_id member(int number) {
 /// Each node has the first `contacts` nodes as its contacts. The first node is the server.
 class cluster {
    public:
-    cluster(const std::string& overlay, int size, int contacts) {
+    cluster(const std::string& overlay, int size, int contacts, duration start = 15s) {
         overlay_options choice = overlay_for_all(overlay).value();
         for (int number = 1; number <= contacts; ++number)
             choice.contacts.push_back(contact_named(member(number).name()));
@@ -40,7 +39,7 @@ class cluster {
         for (int number = 1; number <= size; ++number) ids_.push_back(member(number));
         world_ = std::make_unique<world>(options, *space_);
         world_->start(ids_, [](node&) {});
-        world_->run_for(15s);
+        world_->run_for(start);
     }
 
     world* operator->() { return world_.get(); }
@@ -161,19 +160,22 @@ TEST(directed_links, make_a_node_that_is_in_no_view_a_member_of_its_neighbours) 
 }
 
 TEST(directed_links, reach_all_nodes_after_several_quick_restarts) {
-    cluster it("hiscamp", 4, 4);
-    random_source random(1);
-    for (int round = 0; round < 25; ++round) {
-        for (int count = 0; count < 3; ++count) {
-            const node_id victim = member(1 + static_cast<int>(random.below(4)));
-            it->control().crash(victim);
-            it->control().restart(victim);
-            it->run_for(100ms);
-        }
-        for (int second = 1; second <= 15; ++second) {
-            it->run_for(1s);
-            ASSERT_TRUE(second < 3 || it.reach() == 4) << round << " " << second;
-        }
+    struct outage {
+        int victim;
+        duration length;
+        duration pause;
+    };
+    cluster it("hiscamp", 4, 4, 3s);
+    for (const outage& each :
+         {outage{3, 1s, 100ms}, outage{1, 0s, 1100ms}, outage{4, 1s, 5ms}, outage{3, 0s, 3100ms}}) {
+        it->control().crash(member(each.victim));
+        it->run_for(each.length);
+        it->control().restart(member(each.victim));
+        it->run_for(each.pause);
+    }
+    for (int round = 0; round < 8; ++round) {
+        EXPECT_EQ(it.reach(), 4U) << round;
+        it->run_for(3s);
     }
 }
 

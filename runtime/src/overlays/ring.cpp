@@ -181,9 +181,9 @@ class ring final : public overlay {
 
     void store(ring_record record) {
         const node_id id = record.node.id;
-        const auto known = incarnations_.find(id);
-        if (record.is_removal && record.incarnation == 0 && known != incarnations_.end())
-            record.incarnation = known->second;
+        const auto peer = incarnations_.find(id);
+        if (record.is_removal && record.incarnation == 0 && peer != incarnations_.end())
+            record.incarnation = peer->second;
         detail::remember_name_of(record.node);
         // Dial a node again if it has come back at another address.
         const auto it = records_.find(id);

@@ -34,7 +34,7 @@ TEST_P(over, every_overlay_a_correct_variant_keeps_its_properties) {
             // After restarts, SCAMP may take longer to reach a node again than a trial settles.
             schedule longer = *done.found;
             longer.steps.emplace_back(wait_step{std::chrono::minutes(2)});
-            EXPECT_TRUE(overlay.find("scamp") != std::string::npos &&
+            EXPECT_TRUE(overlay.starts_with("scamp") &&
                         run(family.application, longer).verdict == verdict::holds)
                 << to_text(*done.found);
         }
