@@ -1,7 +1,9 @@
 #include <partita/runtime/context.hpp>
 
 #include <algorithm>
+#include <array>
 #include <memory>
+#include <span>
 #include <stdexcept>
 
 #include <partita/runtime/context_access.hpp>
@@ -86,16 +88,18 @@ void context::send_envelope(actor_id target, envelope_ptr&& message, const send_
 namespace {
 
 /// Passes a message to the node's first thread, for its tree or only its subscribers. A fiber first
-/// waits until `queue` has room.
-void start_here(detail::live_node& home, actor_cell& sender, envelope_ptr message, actor_id queue,
-                std::uint64_t topic) {
+/// waits for room: in the topic's queue, and in that of all topics.
+void start_here(detail::live_node& home, actor_cell& sender, envelope_ptr message,
+                std::uint64_t topic, bool uses_tree) {
     fiber_cell* const fiber = sender.as_fiber();
+    const std::array<actor_id, 2> all{detail::topic_address(home.id, topic), {home.id, 0}};
+    const auto queues = std::span(all).first(fiber == nullptr ? 0 : uses_tree ? 2 : 1);
+    for (const actor_id each : queues) (void)fiber->wait_for_room(home, each, {}, false, {});
     message->source = sender.id;
-    message->is_paced =
-        fiber != nullptr && fiber->wait_for_room(home, queue, {}, false, {}) == detail::room::free;
+    message->is_paced = fiber != nullptr;
     const std::uint64_t weight = weight_of(*message);
-    home.start_broadcast(std::move(message), topic, detail::is_runtime_address(queue));
-    if (fiber != nullptr) home.count_sent({queue, {}, sender.id.local}, weight);
+    home.start_broadcast(std::move(message), topic, uses_tree);
+    for (const actor_id each : queues) home.count_sent({each, {}, sender.id.local}, weight);
 }
 
 void refuse_reliable_tree(const detail::live_node& home, const send_options& options) {
@@ -112,7 +116,7 @@ void context::broadcast_envelope(envelope_ptr message, const send_options& optio
     if (!home_->overlay->knows_all()) {
         message->destination = peer(node());
         message->channel = options.channel;
-        return start_here(*home_, *cell_, std::move(message), {node(), 0}, 0);
+        return start_here(*home_, *cell_, std::move(message), 0, true);
     }
     const std::vector<node_id> all = members();
     for (const node_id each : all) {
@@ -127,7 +131,7 @@ void context::publish_envelope(std::string_view topic, envelope_ptr message,
     message->destination = local(topic);
     message->channel = options.channel;
     if (!home_->is_reliable(options))
-        return start_here(*home_, *cell_, std::move(message), {node(), 0}, hash);
+        return start_here(*home_, *cell_, std::move(message), hash, true);
     const std::vector<node_id> all = members();
     for (const node_id each : all) {
         if (each == node()) continue;
@@ -137,7 +141,7 @@ void context::publish_envelope(std::string_view topic, envelope_ptr message,
         copy->delivery = std::move(stamp);
         send_envelope(detail::topic_address(each, hash), std::move(copy), options);
     }
-    start_here(*home_, *cell_, std::move(message), detail::topic_address(node(), hash), hash);
+    start_here(*home_, *cell_, std::move(message), hash, false);
 }
 void context::subscribe(std::string_view topic) {
     if (!cell_->alive) return;
@@ -231,6 +235,16 @@ void fiber_context::ask(actor_id target, envelope_ptr&& question, std::uint64_t 
                         const send_options& options, std::optional<time_point> deadline) {
     question->correlation = correlation;
     static_cast<fiber_cell*>(cell_)->send(*home_, target, std::move(question), options, deadline);
+}
+
+bool fiber_context::has_room(actor_id target, const send_options& options) {
+    return home_->room_for(cell_->id, target, options) != detail::room::none;
+}
+
+std::optional<time_point> fiber_context::next_look(time_point begin,
+                                                   std::optional<time_point> deadline) const {
+    const time_point look = later(now(), detail::pause_after(now() - begin));
+    return std::min(look, deadline.value_or(look));
 }
 
 std::uint64_t fiber_context::next_correlation(std::uint64_t count) {

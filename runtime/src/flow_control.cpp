@@ -22,6 +22,13 @@ room flow_control::room_in(const flow& path) {
     account* const state = accounts_.find(key_of(path.target));
     if (state == nullptr || state->sent - state->confirmed <= home_.options.limits.window)
         return room::free;
+    // The question may still be in the queue of a slow connection.
+    if (const node_id peer = path.target.node; peer != home_.id && home_.next_hop(peer) == peer) {
+        const std::uint64_t queued =
+            home_.ports.transport->fill_of(peer, path.channel, path.partition_key).waiting;
+        if (std::exchange(state->queued, queued) > queued && state->unanswered_since)
+            state->unanswered_since = home_.now();
+    }
     const bool is_silent =
         state->unanswered_since && home_.now() - *state->unanswered_since >= silence_max;
     ask_if_due(path, *state);

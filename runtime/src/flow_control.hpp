@@ -50,6 +50,7 @@ class flow_control {
     struct account {
         std::uint64_t sent = 0;
         std::uint64_t confirmed = 0;
+        std::uint64_t queued = 0;  // in its connection, at the last look
         time_point next_question{};
         std::optional<time_point> unanswered_since{};
         std::optional<time_point> busy_since{};

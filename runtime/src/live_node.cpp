@@ -81,7 +81,7 @@ void live_node::lose(const envelope& message, std::string_view reason, std::uint
     }
     if (!losses) losses = std::make_unique<node_losses>(*this);
     const event_id before = std::exchange(current_event, message.cause);
-    losses->notify(message.source, {message.destination, type, tries, std::string(reason)}, 1);
+    losses->notify(message.source, {message.destination, type, tries, std::string(reason)});
     current_event = before;
 }
 

@@ -10,18 +10,22 @@
 
 namespace partita::detail {
 
-void node_losses::notify(actor_id sender, const undelivered& notice, std::uint64_t count) {
-    if (sender.node == home_.id) {
-        if (actor_cell* const cell = home_.find(sender)) return cell->notify(home_, notice, count);
-        if (home_.ports.tasks->threads() == 1) return;
-        if (!sender.is_named() && sender.thread() == home_.options.thread) return;
-        return home_.send_own({sender}, loss_report{notice, count});
-    }
+void node_losses::notify(actor_id sender, const undelivered& notice) {
+    const bool is_local = sender.node == home_.id;
+    if (is_local && notice.tries != 0) return notify_here(sender, notice, 1);
     // Beyond that many, the senders' nodes have long been away. The counter and the log remain.
     constexpr std::size_t subjects_max = 100'000;
     const subject key{sender, notice.destination, notice.type, notice.reason};
-    if (unreported_.size() < subjects_max || unreported_.contains(key)) unreported_[key] += count;
+    if (is_local || unreported_.size() < subjects_max || unreported_.contains(key))
+        ++unreported_.try_emplace(key, tally{0, home_.current_event}).first->second.count;
     report_later();
+}
+
+void node_losses::notify_here(actor_id sender, const undelivered& notice, std::uint64_t count) {
+    if (actor_cell* const cell = home_.find(sender)) return cell->notify(home_, notice, count);
+    if (home_.ports.tasks->threads() == 1) return;
+    if (!sender.is_named() && sender.thread() == home_.options.thread) return;
+    home_.send_own({sender}, loss_report{notice, count});
 }
 
 void node_losses::report_later() {
@@ -34,17 +38,23 @@ void node_losses::report_later() {
 }
 
 void node_losses::send_reports() {
-    for (const auto& [key, count] : std::exchange(unreported_, {})) {
+    const event_id before = home_.current_event;
+    for (const auto& [key, lost] : std::exchange(unreported_, {})) {
         const auto& [sender, destination, type, reason] = key;
         const send_options options{.reliable = true};
-        if (home_.room_for(home_.address(), sender, options) == room::none) {
-            unreported_[key] += count;
-            continue;
+        home_.current_event = lost.cause;
+        if (sender.node == home_.id) {
+            notify_here(sender, {destination, type, 0, reason}, lost.count);
+        } else if (home_.room_for(home_.address(), sender, options) == room::none) {
+            unreported_.try_emplace(key, tally{0, lost.cause}).first->second.count += lost.count;
+        } else {
+            envelope_ptr report =
+                home_.encoded(loss_report{{destination, type, 1, reason}, lost.count});
+            report->is_paced = true;
+            home_.send(home_.address(), sender, std::move(report), options);
         }
-        envelope_ptr report = home_.encoded(loss_report{{destination, type, 1, reason}, count});
-        report->is_paced = true;
-        home_.send(home_.address(), sender, std::move(report), options);
     }
+    home_.current_event = before;
     if (!unreported_.empty()) report_later();
 }
 

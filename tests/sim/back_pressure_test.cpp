@@ -193,6 +193,91 @@ TEST(back_pressure, a_reliable_topic_waits_for_a_node_that_is_away_for_two_minut
     EXPECT_LE(counts.mailbox_peak, small.mailbox);
 }
 
+TEST(back_pressure, a_stuck_subscriber_stops_a_slow_publisher_too) {
+    tally counts;
+    small_world it(2, slow_readers(counts, 24h), in_a_line(limited(counts)));
+    std::int64_t published = 0;
+    it->find(node_id("n1"))->spawn_fiber("", [&](fiber_context& self) {
+        for (; published < total; ++published) {
+            self.sleep(20s);
+            self.publish("news", number{});
+        }
+    });
+    it->run_for(5h);
+    EXPECT_LT(published, 100);
+}
+
+TEST(back_pressure, holds_for_many_topics_together) {
+    tally counts;
+    world_options options = in_a_line(limited(counts));
+    options.link = {.bandwidth = 1'000, .queue_bytes_max = 1'000'000};
+    small_world it(2, slow_readers(counts), options);
+    it->run_for(1s);
+    std::int64_t published = 0;
+    burst_from_fiber(it, "n1", [&](context& self) {
+        self.publish("topic " + std::to_string(published), number{});
+        ++published;
+    });
+    it->run_for(1s);
+    EXPECT_LT(published, 200);
+    it->run_for(2h);
+    EXPECT_EQ(published, total);
+}
+
+TEST(back_pressure, a_full_topic_does_not_block_the_subscriber_that_publishes_on_another) {
+    tally counts;
+    small_world it(2, slow_readers(counts), in_a_line(limited(counts)));
+    it->find(node_id("n1"))->spawn_fiber("", [](fiber_context& self) {
+        self.subscribe("raw");
+        while (self.receive<number>()) self.publish("news", number{});
+    });
+    it->run_for(1s);
+    burst_from_fiber(it, "n1", [](context& self) { self.publish("raw", number{}); });
+    it->run_for(10min);
+    EXPECT_EQ(counts.received["n2"], total);
+}
+
+TEST(back_pressure, a_full_mailbox_does_not_delay_the_quorum_of_a_multicall) {
+    tally counts;
+    small_world it(3, slow_readers(counts, 1h), limited(counts));
+    it->find(node_id("n3"))->spawn_fiber("echo", [](fiber_context& self) {
+        while (self.receive<number>()) self.reply(self.caller(), number{});
+    });
+    burst_from_fiber(it, "n1",
+                     [](context& self) { self.send(actor_at("n2", "reader"), number{}); });
+    it->run_for(1s);
+    duration waited = 1h;
+    it->find(node_id("n1"))->spawn_fiber("", [&](fiber_context& self) {
+        const time_point start = self.now();
+        const std::vector targets{actor_at("n2", "reader"), actor_at("n3", "echo")};
+        EXPECT_TRUE(self.multicall<number>(targets, number{}, 3s, {.quorum = 1})[1].answer);
+        waited = self.now() - start;
+        counts.notices += self.receive<undelivered>(1s) ? 1 : 0;
+    });
+    it->run_for(10s);
+    EXPECT_LT(waited, 1s);
+    EXPECT_EQ(counts.notices, 1);
+}
+
+struct insistent {
+    using accepts = messages<undelivered>;
+    tally* counts;
+    static void on_start(context& self) { self.send(actor_at("nobody", "reader"), number{}); }
+    void on_message(context& self, const undelivered&) const {
+        ++counts->notices;
+        on_start(self);
+    }
+};
+
+TEST(back_pressure, time_passes_while_a_sender_retries_on_each_notice) {
+    tally counts;
+    small_world it(2, slow_readers(counts), limited(counts));
+    it->find(node_id("n1"))->spawn<insistent>("", &counts);
+    it->run_for(1s);
+    EXPECT_GT(counts.notices, 1);
+    EXPECT_LE(counts.notices, 100);
+}
+
 TEST(back_pressure, a_tree_refuses_reliable_delivery) {
     tally counts;
     small_world it(2, slow_readers(counts), in_a_line(limited(counts)));

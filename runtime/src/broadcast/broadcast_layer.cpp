@@ -107,8 +107,8 @@ void broadcast_layer::ended(actor_id actor) {
 }
 
 bool broadcast_layer::has_room(actor_id address) {
-    if (address.is_named()) return subscribers.has_room(address);
-    return address.local != 0 || pacer_.waiting_bytes() <= home_.options.limits.unacknowledged / 2;
+    if (address.is_named()) return subscribers.has_room(address) && pacer_.has_room(address);
+    return address.local != 0 || pacer_.has_room(address);
 }
 
 void broadcast_layer::send(node_id peer, const plumtree::push& push) {

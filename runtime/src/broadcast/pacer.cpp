@@ -4,6 +4,7 @@
 #include <chrono>
 #include <memory>
 
+#include <partita/runtime/detail/delivery_stamp.hpp>
 #include <partita/runtime/membership.hpp>
 
 #include "broadcast/plumtree_stream.hpp"
@@ -26,7 +27,11 @@ broadcast_pacer::own_stream& broadcast_pacer::stream_for(const stream_key& key) 
         if (!is_used_up || !current.waiting.empty()) return current;
     }
     if (own_.size() >= std::max(streams_usual, 2 * sweep_size_)) {
-        std::erase_if(own_, [&](const auto& each) { return !each.second.due; });
+        for (auto& [id, each] : own_) confirm_old(each);
+        std::erase_if(own_, [&](const auto& each) {
+            return !each.second.due && each.second.open.empty() && !each.second.awaits_turn;
+        });
+        std::erase_if(unasked_, [&](const broadcast_id& each) { return !own_.contains(each); });
         std::erase_if(stream_ids_, [&](const auto& each) { return !own_.contains(each.second); });
         sweep_size_ = own_.size();
     }
@@ -37,36 +42,61 @@ broadcast_pacer::own_stream& broadcast_pacer::stream_for(const stream_key& key) 
     return own_.emplace(id, own_stream{.first = at_position(id, 1)}).first->second;
 }
 
-bool broadcast_pacer::has_room(const own_stream& stream, const envelope& message) const {
-    return stream.open_bytes <= home_.options.limits.window / 2 ||
-           stream.open_bytes + weight_of(message) <= home_.options.limits.window;
+bool broadcast_pacer::fits_window(const own_stream& stream, const envelope& message) const {
+    const std::uint64_t bytes = stream.open_bytes + stream.unread_bytes;
+    return bytes <= home_.options.limits.window / 2 ||
+           bytes + weight_of(message) <= home_.options.limits.window;
+}
+
+std::uint64_t broadcast_pacer::open_bytes_max() const {
+    return std::max(home_.options.limits.cache, home_.options.limits.window);
+}
+
+bool broadcast_pacer::has_room(actor_id address) const {
+    if (!address.is_named()) return turns_.empty();
+    const queue_limits& limits = home_.options.limits;
+    const auto it = waiting_by_topic_.find(address.local);
+    return it == waiting_by_topic_.end() ||
+           it->second <= std::min(limits.window, limits.unacknowledged) / 2;
+}
+
+void broadcast_pacer::count_waiting(const own_stream& stream, std::uint64_t weight, bool is_added) {
+    const std::uint64_t key = topic_address(home_.id, stream.first.topic).local;
+    std::uint64_t& bytes = waiting_by_topic_[key];
+    bytes = is_added ? bytes + weight : bytes - weight;
+    waiting_bytes_ = is_added ? waiting_bytes_ + weight : waiting_bytes_ - weight;
+    if (bytes == 0) waiting_by_topic_.erase(key);
 }
 
 void broadcast_pacer::start(envelope_ptr&& message, std::uint64_t topic) {
-    own_stream& stream = stream_for({topic, message->channel.hash});
     message->cause = home_.current_event;
-    if (stream.waiting.empty() && has_room(stream, *message)) {
-        launch(stream, std::move(message));
-        return advance(stream);
-    }
+    if (message->payload.size() > home_.options.delivery.message_bytes_max)
+        return home_.lose(*message, too_long);
+    own_stream& stream = stream_for({topic, message->channel.hash});
     const std::uint64_t weight = weight_of(*message);
-    if (!message->is_paced && waiting_bytes_ != 0 &&
-        waiting_bytes_ + weight > home_.options.limits.unacknowledged)
+    const bool is_free =
+        stream.waiting.empty() && fits_window(stream, *message) && open_bytes_ <= open_bytes_max();
+    if (is_free) {
+        launch(stream, std::move(message));
+    } else if (!message->is_paced && waiting_bytes_ != 0 &&
+               waiting_bytes_ + weight > home_.options.limits.unacknowledged) {
         return home_.lose(*message, "too many unconfirmed broadcasts");
-    waiting_bytes_ += weight;
-    stream.waiting.push_back(std::move(message));
+    } else {
+        count_waiting(stream, weight, true);
+        stream.waiting.push_back(std::move(message));
+    }
+    advance(stream);
+    advance_others();
 }
 
 void broadcast_pacer::launch(own_stream& stream, envelope_ptr&& message) {
     const time_point now = home_.now();
-    // A wave could not pin what is about to expire. It is too little to need one.
-    const duration kept_for = broadcast_options{}.kept_for;
-    while (!stream.due && !stream.open.empty() && now - stream.open.front().time > kept_for / 2)
-        confirm(stream, 1);
+    confirm_old(stream);
     broadcast_id id = stream.first;
     id.number += stream.open.size();
     stream.open.push_back({weight_of(*message), now});
     stream.open_bytes += weight_of(*message);
+    open_bytes_ += weight_of(*message);
     tree_.start(id,
                 std::make_shared<const broadcast_content>(
                     broadcast_content{message->source, message->destination.local, message->type,
@@ -78,20 +108,66 @@ void broadcast_pacer::launch(own_stream& stream, envelope_ptr&& message) {
 
 void broadcast_pacer::confirm(own_stream& stream, std::size_t count) {
     for (; count > 0 && !stream.open.empty(); --count) {
-        stream.open_bytes -= stream.open.front().weight;
+        const std::uint64_t weight = stream.open.front().weight;
+        stream.open_bytes -= weight;
+        open_bytes_ -= weight;
+        stream.unread_bytes += weight;
         stream.open.pop_front();
         ++stream.first.number;
     }
 }
 
-/// Starts what the window allows, and asks for as long as more than half of it is open.
+/// A wave could not pin what is about to expire. It is too little to need one.
+void broadcast_pacer::confirm_old(own_stream& stream) {
+    const duration age_max = broadcast_options{}.kept_for / 2;
+    while (!stream.due && !stream.open.empty() && home_.now() - stream.open.front().time > age_max)
+        confirm(stream, 1);
+}
+
+/// Starts what the limits allow.
 void broadcast_pacer::advance(own_stream& stream) {
-    while (!stream.waiting.empty() && has_room(stream, *stream.waiting.front())) {
-        waiting_bytes_ -= weight_of(*stream.waiting.front());
+    while (!stream.waiting.empty() && fits_window(stream, *stream.waiting.front())) {
+        if (open_bytes_ > open_bytes_max()) {
+            if (!std::exchange(stream.awaits_turn, true))
+                turns_.push_back(at_position(stream.first, 0));
+            break;
+        }
+        count_waiting(stream, weight_of(*stream.waiting.front()), false);
         launch(stream, std::move(stream.waiting.front()));
         stream.waiting.pop_front();
     }
-    if (stream.open_bytes <= home_.options.limits.window / 2) return set_due(stream, std::nullopt);
+    update_due(stream);
+}
+
+/// Call after the sum of the open messages has changed.
+void broadcast_pacer::advance_others() {
+    for (bool has_changed = true; has_changed;) {
+        has_changed = false;
+        while (open_bytes_ > open_bytes_max() / 2 && !unasked_.empty()) {
+            own_stream& stream = own_.at(*unasked_.begin());
+            confirm_old(stream);
+            update_due(stream);
+        }
+        while (open_bytes_ <= open_bytes_max() && !turns_.empty()) {
+            own_stream& stream = own_.at(turns_.front());
+            turns_.pop_front();
+            stream.awaits_turn = false;
+            advance(stream);
+            has_changed = true;
+        }
+    }
+}
+
+/// Asks for as long as the stream, or all streams together, use more than half of their limit.
+void broadcast_pacer::update_due(own_stream& stream) {
+    const bool is_due = stream.open_bytes + stream.unread_bytes > home_.options.limits.window / 2 ||
+                        (!stream.open.empty() && open_bytes_ > open_bytes_max() / 2);
+    if (is_due || stream.open.empty()) {
+        unasked_.erase(at_position(stream.first, 0));
+    } else {
+        unasked_.insert(at_position(stream.first, 0));
+    }
+    if (!is_due) return set_due(stream, std::nullopt);
     if (stream.due) return;
     stream.answered = stream.advanced = stream.confirmed = home_.now();
     set_due(stream, home_.now());
@@ -120,8 +196,10 @@ void broadcast_pacer::ask(own_stream& stream) {
     if (now - stream.answered >= silence_max ||
         now - stream.advanced >= home_.options.limits.absence) {
         confirm(stream, stream.open.size());
+        stream.unread_bytes = 0;
         set_due(stream, std::nullopt);
-        return advance(stream);
+        advance(stream);
+        return advance_others();
     }
     // If the wave does not end, the next one gets twice the time.
     const duration timeout = std::max<duration>(std::chrono::seconds(1), now - stream.answered);
@@ -137,13 +215,12 @@ void broadcast_pacer::conclude(const backlog_answer& answer) {
     const time_point now = home_.now();
     stream.answered = now;
     if (answer.is_busy || answer.arrived != 0) stream.advanced = now;
-    if (!answer.is_busy && answer.arrived != 0) {
-        stream.confirmed = now;
-        confirm(stream, answer.arrived);
-    }
+    confirm(stream, answer.arrived);
+    if (!answer.is_busy && std::exchange(stream.unread_bytes, 0) != 0) stream.confirmed = now;
     // A wave costs two messages for each link, so they become rare sooner than other polls.
     set_due(stream, later(now, pause_after(8 * (now - stream.confirmed))));
     advance(stream);
+    advance_others();
 }
 
 // ---- waves -------------------------------------------------------------------------------------
@@ -196,6 +273,7 @@ void broadcast_pacer::lost(node_id neighbour) {
         wave& state = waves_.at(each);
         if (state.awaited.erase(neighbour) == 0) continue;
         state.answer.arrived = 0;
+        state.answer.is_busy = true;
         end_if_answered(each);
     }
 }

@@ -38,7 +38,8 @@ PARTITA_MESSAGE(backlog_answer, first, wave, arrived, is_busy)
 /// confirmed it; further messages wait here. It asks after half a window, by an echo wave over all
 /// links (Chang, IEEE TSE 8, 1982). Nodes keep unconfirmed messages, so a slow link or subscriber
 /// slows the root, and misses nothing. A node that does not answer delays each window by
-/// silence_max, and one that does not get its messages by queue_limits::absence.
+/// silence_max, and one that does not get its messages by queue_limits::absence. All streams
+/// together have at most queue_limits::cache unconfirmed.
 class broadcast_pacer {
    public:
     broadcast_pacer(live_node& home, plumtree& tree, subscriber_table& subscribers)
@@ -50,7 +51,8 @@ class broadcast_pacer {
     [[nodiscard]] std::vector<std::pair<envelope_ptr, std::uint64_t>> take_launched() {
         return std::exchange(launched_, {});
     }
-    [[nodiscard]] std::uint64_t waiting_bytes() const { return waiting_bytes_; }
+    /// Whether a fiber may go on: with a topic_address(), or with the node's own for all topics.
+    [[nodiscard]] bool has_room(actor_id address) const;
 
     void hear(node_id sender, const backlog_question&);
     void hear(node_id sender, const backlog_answer&);
@@ -69,6 +71,8 @@ class broadcast_pacer {
         broadcast_id first{};        // of `open`
         std::deque<started> open{};  // not confirmed
         std::uint64_t open_bytes = 0;
+        std::uint64_t unread_bytes = 0;  // have left `open`, but a recipient may be behind
+        bool awaits_turn = false;        // in turns_
         std::deque<envelope_ptr> waiting{};
         std::optional<time_point> due{};  // of the next wave
         time_point answered{};            // the last wave ended, or the first began
@@ -83,10 +87,15 @@ class broadcast_pacer {
     };
 
     [[nodiscard]] own_stream& stream_for(const stream_key&);
-    [[nodiscard]] bool has_room(const own_stream&, const envelope&) const;
+    [[nodiscard]] bool fits_window(const own_stream&, const envelope&) const;
+    [[nodiscard]] std::uint64_t open_bytes_max() const;
+    void count_waiting(const own_stream&, std::uint64_t weight, bool is_added);
     void launch(own_stream&, envelope_ptr&&);
     void confirm(own_stream&, std::size_t count);
+    void confirm_old(own_stream&);
     void advance(own_stream&);
+    void advance_others();
+    void update_due(own_stream&);
     void set_due(own_stream&, std::optional<time_point>);
     void ask(own_stream&);
     void spread(node_id parent, const backlog_question&);
@@ -102,7 +111,11 @@ class broadcast_pacer {
     std::map<broadcast_id, wave> waves_;
     std::set<broadcast_id> unanswered_;  // of those
     std::vector<std::pair<envelope_ptr, std::uint64_t>> launched_;
+    std::set<broadcast_id> unasked_;  // own streams that have open messages, and no wave due
+    std::deque<broadcast_id> turns_;  // own streams that wait for room among the open messages
+    std::map<std::uint64_t, std::uint64_t> waiting_by_topic_;  // bytes, by topic_address().local
     std::uint64_t waiting_bytes_ = 0;
+    std::uint64_t open_bytes_ = 0;
     std::uint32_t last_stream_ = 0;
     std::uint64_t last_wave_ = 0;
     std::size_t sweep_size_ = 0;

@@ -117,9 +117,12 @@ void plumtree::discard(const broadcast_id& id, bool has_expired) {
     kept_bytes_ -= weight_of(source.messages.extract(position).mapped().content->payload);
     source.kept_positions -= position;
     if (source.messages.empty()) holding_.erase(source.id);
-    if (!has_expired) return void(++losses_.evicted);
-    // The earlier messages have expired on the other nodes too.
-    source.strike({0, position});
+    if (has_expired) {
+        source.strike({0, position});  // the earlier messages have expired on the other nodes too
+    } else {
+        ++losses_.evicted;
+        if (!source.announcers.empty()) return;  // a gap may still be filled
+    }
     if (source.accounted_end == 0 || position <= source.accounted_end) return;
     const position_range passed(std::exchange(source.accounted_end, position), position);
     if (id.topic == 0 || subscribed_.contains(id.topic))

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "decoded.hpp"
+#include "node_links.hpp"
 
 namespace partita::detail {
 namespace {
@@ -17,9 +18,13 @@ PARTITA_MESSAGE(delivery_due)
 struct delivery_probe {};
 PARTITA_MESSAGE(delivery_probe)
 
-/// A reply has a caller that waits for it, and the runtime's reports do not enter a mailbox.
+/// A reply has a caller that waits for it, and the runtime's messages do not fill a mailbox.
 bool needs_room(const envelope& message) {
-    return !message.is_reply && !is_runtime_address(message.source);
+    const message_type& type = *message.type;
+    const bool is_signal = node_links::is_own(type) || type == message_type_of<down> ||
+                           type == message_type_of<monitor_request> ||
+                           type == message_type_of<demonitor_request>;
+    return !message.is_reply && !is_signal && !is_runtime_address(message.source);
 }
 
 /// Whether `claim` is a plausible incarnation for a peer, given this node's `own` and the peer's

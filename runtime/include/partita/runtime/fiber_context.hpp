@@ -144,6 +144,10 @@ class fiber_context : public context {
     void expect_no_reply();
     void ask(actor_id, envelope_ptr&&, std::uint64_t correlation, const send_options&,
              std::optional<time_point> deadline);
+    [[nodiscard]] bool has_room(actor_id, const send_options&);
+    /// When a wait for room that began at `begin` tries again.
+    [[nodiscard]] std::optional<time_point> next_look(time_point begin,
+                                                      std::optional<time_point> deadline) const;
     void watch_call(actor_id, std::uint64_t correlation);
     void unwatch_call(actor_id, std::uint64_t correlation);
     void reject(const envelope&, detail::decoding);
@@ -163,19 +167,32 @@ std::vector<call_result<Replies...>> fiber_context::multicall(const Actors& acto
     // NOLINTNEXTLINE(performance-inefficient-vector-operation): the range may have no size
     for (const actor_id each : actors) results.push_back({each});
     const std::uint64_t first = next_correlation(results.size());
+    // A target without room must not delay the others.
+    std::vector<std::size_t> unasked;
+    const auto try_ask = [&](std::size_t index) {
+        const bool is_free = has_room(results[index].actor, options.send);
+        if (is_free)
+            ask(results[index].actor, encoded(request), first + index, options.send, now());
+        return is_free;
+    };
     for (std::size_t index = 0; index < results.size(); ++index) {
         if (options.monitored) watch_call(results[index].actor, first + index);
-        ask(results[index].actor, encoded(request), first + index, options.send, deadline);
+        if (!try_ask(index)) unasked.push_back(index);
     }
+    const time_point begin = unasked.empty() ? time_point{} : now();
 
     std::vector<bool> settled(results.size(), false);
     std::size_t waiting = results.size();
     std::size_t replies = 0;
     bool timed_out = false;
     while (waiting != 0 && replies < options.quorum && !timed_out) {
-        const envelope_ptr message = wait({hashes, first, results.size()}, deadline);
-        timed_out = message == nullptr;
-        if (timed_out) break;
+        const auto wake = unasked.empty() ? deadline : next_look(begin, deadline);
+        const envelope_ptr message = wait({hashes, first, results.size()}, wake);
+        if (!message) {
+            timed_out = wake == deadline;
+            if (!timed_out) std::erase_if(unasked, try_ask);
+            continue;
+        }
         const std::size_t index = message->correlation - first;
         if (settled[index]) continue;  // duplicate
         std::optional<reply> value;
@@ -195,6 +212,8 @@ std::vector<call_result<Replies...>> fiber_context::multicall(const Actors& acto
         --waiting;
         if (options.monitored) unwatch_call(results[index].actor, first + index);
     }
+    for (const std::size_t index : unasked)  // sent if there is room by now, and otherwise lost
+        ask(results[index].actor, encoded(request), first + index, options.send, now());
     for (std::size_t index = 0; index < results.size(); ++index) {
         if (settled[index]) continue;
         if (options.monitored) unwatch_call(results[index].actor, first + index);
