@@ -128,15 +128,48 @@ TEST(message_versions, differ_if_the_enums_of_a_variant_have_changed_places) {
     }
 }
 
-TEST(message_versions, agree_with_a_node_that_announces_no_names_of_enums) {
-    const auto without_names = [](const message_type&) -> const detail::message_layout& {
-        const message_type& own = message_type_of<present::report>;
-        static const detail::message_layout layout{static_cast<std::uint32_t>(own.layout(own)[0])};
-        return layout;
-    };
-    message_type old = message_type_of<present::report>;
-    old.layout = without_names;
-    EXPECT_TRUE(detail::match_layouts(old, message_type_of<present::report>).is_readable);
+namespace older {
+struct batch {
+    std::vector<payment> payments{{}, {}};
+    int total = 2;
+};
+PARTITA_MESSAGE(batch, payments, total)
+}  // namespace older
+namespace newer {
+struct batch {
+    std::vector<payment> payments{{}, {}};
+    int total = 2;
+};
+PARTITA_MESSAGE(batch, payments, total)
+}  // namespace newer
+
+template <typename Batch>
+struct bank {
+    using accepts = messages<Batch>;
+    static void on_message(context& self, const Batch& it) { self.reply(self.caller(), it); }
+};
+
+template <typename Batch>
+response run_batch(fiber_context& self, const command&) {
+    Batch request;
+    request.payments.back().account = 9;
+    const auto reply = self.call<Batch>(actor_id::named(node_id("n1"), "bank"), request, 10s);
+    return reply ? response::ok(to_text(*reply)) : response::unknown("timeout");
+}
+
+TEST(message_versions, may_differ_in_trailing_fields_of_nested_structs) {
+    const application app =
+        define_application("bank")
+            .on_start([](node& here, const settings&) { here.spawn<bank<newer::batch>>("bank"); })
+            .command({.usage = "older", .run = run_batch<older::batch>})
+            .workload({"n2 older"});
+    const schedule input = undisturbed(app);
+    cli::cluster_venue cluster(app, input, 30s);
+    cluster.start();
+    for (const outcome& each : {drive(app, input, cluster), run(app, input)}) {
+        EXPECT_EQ(each.history.at(0).response.value,
+                  "batch{payments: [{account: 7}, {account: 9}], total: 2}");
+    }
 }
 
 struct tree {
@@ -156,11 +189,6 @@ TEST(message_versions, have_variants_tuples_and_deques) {
               "marks: [], children: []}]}");
     bytes.bytes()[0] = std::byte{3};
     EXPECT_FALSE(decode(bytes, copy));
-}
-
-TEST(message_versions, keep_the_digests_that_nodes_exchange) {
-    const message_type& type = message_type_of<tree>;
-    EXPECT_EQ(type.layout(type), (detail::message_layout{722'558'436, 905'940'603, 1'879'461'198}));
 }
 
 }  // namespace partita::test::message_versions_test

@@ -1,6 +1,5 @@
 #include <partita/runtime/message.hpp>
 
-#include <algorithm>
 #include <map>
 #include <mutex>
 #include <set>
@@ -37,13 +36,6 @@ std::vector<const message_type*> members_of(const message_type& type) {
     return it->second.members;
 }
 
-/// Compares two elements of a message_layout. Names that are unknown agree with any.
-bool is_same_field(std::uint64_t one, std::uint64_t other) {
-    if (one >> detail::layout_digest_bits != 0 && other >> detail::layout_digest_bits != 0)
-        return one == other;
-    return static_cast<std::uint32_t>(one) == static_cast<std::uint32_t>(other);
-}
-
 }  // namespace
 
 const message_type* find_message_type(std::uint64_t hash) {
@@ -61,21 +53,16 @@ const message_type* find_message_type(std::uint64_t hash, const detail::message_
     const auto it = registry.groups.find(hash);
     if (it == registry.groups.end()) return nullptr;
     for (const message_type* each : it->second.members) {
-        if (each->layout != nullptr &&
-            std::ranges::equal(each->layout(*each), layout, is_same_field))
-            return each;
+        if (each->layout != nullptr && each->layout(*each).encoding == layout.encoding) return each;
     }
     return nullptr;
 }
 
-detail::layout_match detail::match_layouts(const message_type& sent, const message_type& own) {
-    if (sent.layout == nullptr) return {};
-    const message_layout& present = sent.layout(sent);
+detail::decoding detail::decode_foreign(const message_type& sent, const message_type& own,
+                                        const payload& bytes, value_reader read, void* value) {
     const message_layout& expected = own.layout(own);
-    const auto [one, other] = std::ranges::mismatch(present, expected, is_same_field);
-    return {.is_readable = one == present.end() || other == expected.end(),
-            .has_more = present.size() > expected.size(),
-            .fields = present.size() < expected.size() ? present.size() : SIZE_MAX};
+    return decode_across(sent.layout != nullptr ? sent.layout(sent) : expected, bytes,
+                         {expected, read, value});
 }
 
 std::string print_payload(const message_type& type, std::span<const std::byte> bytes) {

@@ -149,7 +149,7 @@ RC_GTEST_PROP(net_stream, carries_messages_in_any_pieces, ()) {
             const auto name = decode_type_name(frame.body);
             RC_ASSERT(name.has_value());
             RC_ASSERT(*name ==
-                      (names == 0 ? "letter" : layout_announcement(message_type_of<letter>)));
+                      (names == 0 ? "letter" : layout_announcement(message_type_of<letter>)[0]));
             ++names;
             return;
         }
@@ -239,6 +239,40 @@ TEST(net_stream, refuses_a_frame_that_decompresses_beyond_the_limit) {
     }
     ASSERT_TRUE(error);
     EXPECT_EQ(*error, frame_error::undecodable_compression);
+}
+
+/// Its layout does not fit into the name of one type.
+template <typename Part>
+using eight_of = std::tuple<Part, Part, Part, Part, Part, Part, Part, Part>;
+struct wide_message {
+    eight_of<eight_of<int>> numbers;
+};
+PARTITA_MESSAGE(wide_message, numbers)
+
+TEST(net_layout, of_an_unknown_type_arrives_in_pieces_and_is_passed_on) {
+    const message_type& sent = message_type_of<wide_message>;
+    const std::vector<std::string> pieces = layout_announcement(sent);
+    ASSERT_EQ(pieces.size(), 2U);
+    for (const bool is_client : {false, true}) {
+        announced_types receiver;
+        for (const std::string& each : pieces) {
+            EXPECT_FALSE(receiver.find(sent.hash));
+            EXPECT_LE(each.size(), type_name_bytes_max);
+            ASSERT_TRUE(announced_types::is_announcement(each) && receiver.add(each, is_client));
+        }
+        EXPECT_EQ(layout_announcement(*receiver.find(sent.hash)), pieces);
+    }
+}
+
+TEST(net_layout, is_refused_when_truncated_or_endless) {
+    const std::string whole = layout_announcement(message_type_of<letter>).at(0);
+    for (std::size_t length = 1; length < whole.size(); ++length)
+        EXPECT_FALSE(announced_types().add(whole.substr(0, length), false)) << length;
+    const std::string first = layout_announcement(message_type_of<wide_message>).at(0);
+    announced_types receiver;
+    int count = 0;
+    while (count < 10'000 && receiver.add(first, true)) ++count;
+    EXPECT_LT(count, 10'000);
 }
 
 }  // namespace stream_test

@@ -67,12 +67,10 @@ void frame_writer::announce(send_queue& queue, const message_type& type) {
                           type.name.size() <= type_name_bytes_max;
     if (is_new && is_valid) control(queue, frame_kind::type_name, encode_type_name(type.name));
     // A node that relays messages sends those of several builds.
-    if (type.layout == nullptr || entry->second == type.layout(type)) return;
-    entry->second = type.layout(type);
-    // PARTITA_MESSAGE allows fewer fields than a name has room for.
-    control(queue, frame_kind::type_name, encode_type_name(layout_announcement(type)));
-    if (const auto names = type_names_announcement(type))
-        control(queue, frame_kind::type_name, encode_type_name(*names));
+    if (type.layout == nullptr || entry->second == type.layout(type).encoding) return;
+    entry->second = type.layout(type).encoding;
+    for (const std::string& piece : layout_announcement(type))
+        control(queue, frame_kind::type_name, encode_type_name(piece));
 }
 
 /// Replaces the payload by its size and its compressed form, if that is shorter.

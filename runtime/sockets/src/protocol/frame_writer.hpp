@@ -3,8 +3,8 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <optional>
 #include <span>
+#include <string>
 
 #include <partita/runtime/envelope.hpp>
 
@@ -35,7 +35,7 @@ class frame_writer {
     std::size_t body_bytes_max_;
     frame_sequence sequence_;
     const message_type* last_type_ = nullptr;
-    std::map<std::uint64_t, std::optional<message_layout>> announced_;  // by the hash of the type
+    std::map<std::uint64_t, std::string> announced_;  // encoded layouts, by the hash of the type
     payload extension_;
     std::unique_ptr<ZSTD_CCtx_s, std::size_t (*)(ZSTD_CCtx_s*)> compressor_;
 };

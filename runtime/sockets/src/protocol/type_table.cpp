@@ -1,12 +1,14 @@
 #include "protocol/type_table.hpp"
 
-#include <algorithm>
 #include <deque>
 #include <map>
 #include <mutex>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
+
+#include "protocol/frame.hpp"
 
 namespace partita::detail {
 namespace {
@@ -17,30 +19,21 @@ std::string unknown_type(std::span<const std::byte> bytes) {
 
 /// A type whose layout this program does not have.
 struct foreign_type : message_type {
-    foreign_type(const message_type& named, message_layout digests)
+    foreign_type(const message_type& named, message_layout sent)
         : message_type{named.name, named.hash, &unknown_type, &layout_in},
-          fields(std::move(digests)) {}
+          fields(std::move(sent)) {}
     static const message_layout& layout_in(const message_type& self) {
         return static_cast<const foreign_type&>(self).fields;
     }
     message_layout fields;
 };
 
-/// No name of a type begins with it.
-constexpr char announcement_mark = '#';
-using hash_and_layout = std::pair<std::uint64_t, message_layout>;
-/// The content of an announcement: one half of each element of a layout.
-using hash_and_digests = std::pair<std::uint64_t, std::vector<std::uint32_t>>;
-
-std::string announcement_of(std::uint64_t hash, const message_layout& layout, int shift) {
-    hash_and_digests content{hash, {}};
-    for (const std::uint64_t each : layout)
-        content.second.push_back(static_cast<std::uint32_t>(each >> shift));
-    payload bytes;
-    partita::encode(bytes, content);
-    return announcement_mark +
-           std::string(reinterpret_cast<const char*>(bytes.bytes().data()), bytes.size());
-}
+// An announcement is the hash of a type and its layout, in pieces that each begin with a mark. No
+// name of a type begins with one.
+constexpr char earlier_piece_mark = '+';
+constexpr char last_piece_mark = '#';
+/// Bounds the encoded layouts of one connection, and those that this program does not have.
+constexpr std::size_t layout_bytes_max = std::size_t{1} << 20;
 
 constexpr std::size_t placeholders_max = 20'000;
 constexpr std::size_t undeclared_channels_max = 4'096;
@@ -58,7 +51,8 @@ struct interned_names {
     std::set<std::string> type_names;
     std::deque<message_type> placeholders;
     std::map<std::uint64_t, const message_type*> types;  // the latest placeholder of each hash
-    std::map<hash_and_layout, foreign_type> foreign_types;
+    std::map<std::pair<std::uint64_t, std::string>, foreign_type> foreign_types;  // by layout too
+    std::size_t foreign_layout_bytes = 0;
     std::set<std::string, std::less<>> channels;
     std::size_t undeclared_channels = 0;
 };
@@ -69,13 +63,18 @@ interned_names& interned() {
     return table;
 }
 
-const message_type* interned_foreign_type(const hash_and_layout& key) {
-    const message_type* const named = interned_type(key.first);
-    const std::lock_guard guard(interned().mutex);
-    auto& types = interned().foreign_types;
-    if (named == nullptr || (types.size() >= placeholders_max && !types.contains(key)))
+const message_type* interned_foreign_type(std::uint64_t hash, const message_layout& layout) {
+    const message_type* const named = interned_type(hash);
+    interned_names& table = interned();
+    const std::lock_guard guard(table.mutex);
+    const std::pair key(hash, layout.encoding);
+    if (const auto it = table.foreign_types.find(key); it != table.foreign_types.end())
+        return &it->second;
+    if (named == nullptr || table.foreign_types.size() >= placeholders_max ||
+        table.foreign_layout_bytes > layout_bytes_max)
         return nullptr;
-    return &types.try_emplace(key, *named, key.second).first->second;
+    table.foreign_layout_bytes += layout.encoding.size();
+    return &table.foreign_types.try_emplace(key, *named, layout).first->second;
 }
 
 }  // namespace
@@ -103,46 +102,48 @@ void add_type_name(std::string_view name) {
         interned().add_placeholder(hash, name);
 }
 
-std::string layout_announcement(const message_type& type) {
-    return announcement_of(type.hash, type.layout(type), 0);
-}
-
-std::optional<std::string> type_names_announcement(const message_type& type) {
-    const message_layout& layout = type.layout(type);
-    const auto has_names = [](std::uint64_t field) { return field >> layout_digest_bits != 0; };
-    if (std::ranges::none_of(layout, has_names)) return std::nullopt;
-    return announcement_of(~type.hash, layout, layout_digest_bits);
+std::vector<std::string> layout_announcement(const message_type& type) {
+    constexpr std::size_t piece_bytes = type_name_bytes_max - 1;
+    payload hash;
+    partita::encode(hash, type.hash);
+    std::string content(reinterpret_cast<const char*>(hash.bytes().data()), hash.size());
+    content += type.layout(type).encoding;
+    std::vector<std::string> pieces;
+    for (std::size_t start = 0; start < content.size(); start += piece_bytes)
+        pieces.push_back(earlier_piece_mark + content.substr(start, piece_bytes));
+    pieces.back().front() = last_piece_mark;
+    return pieces;
 }
 
 bool announced_types::is_announcement(std::string_view name) {
-    return name.starts_with(announcement_mark);
+    return name.starts_with(earlier_piece_mark) || name.starts_with(last_piece_mark);
 }
 
-bool announced_types::add(std::string_view announcement, bool is_client) {
+bool announced_types::add(std::string_view piece, bool is_client) {
     constexpr std::size_t types_max = 4'096;
-    hash_and_digests content;
-    if (types_.size() > types_max ||
-        !partita::decode(std::as_bytes(std::span(announcement).subspan(1)), content))
+    incomplete_ += piece.substr(1);
+    if (types_.size() > types_max || layout_bytes_ + incomplete_.size() > layout_bytes_max)
         return false;
-    const auto& [hash, digests] = content;
-    hash_and_layout key{hash, message_layout(digests.begin(), digests.end())};
-    if (const auto earlier = find(~hash)) {  // these are its upper halves
-        const message_layout& lower = earlier->layout(*earlier);
-        if (lower.size() != digests.size()) return false;
-        key.first = ~hash;
-        for (std::size_t index = 0; index < lower.size(); ++index) {
-            key.second[index] =
-                key.second[index] << layout_digest_bits | static_cast<std::uint32_t>(lower[index]);
-        }
+    if (piece.front() != last_piece_mark) return true;
+    const std::string content = std::exchange(incomplete_, {});
+    std::uint64_t hash = 0;
+    wire_reader reader(std::as_bytes(std::span(content)));
+    if (!wire<std::uint64_t>::read(reader, hash)) return false;
+    const auto layout = parse_layout(std::string_view(content).substr(sizeof hash));
+    if (!layout || layout->encoding.size() != reader.left()) return false;
+
+    const message_type* type = find_message_type(hash, *layout);
+    if (type == nullptr && !is_client) type = interned_foreign_type(hash, *layout);
+    if (type == nullptr && !is_client) return false;
+    std::shared_ptr<const message_type>& entry = types_[hash];
+    if (entry) layout_bytes_ -= entry->layout(*entry).encoding.size();
+    layout_bytes_ += layout->encoding.size();
+    if (type == nullptr) {
+        entry = std::make_shared<foreign_type>(*temporary_type(hash), *layout);
+    } else {
+        entry = {std::shared_ptr<void>(), type};  // it owns nothing
     }
-    const message_type* type = find_message_type(key.first, key.second);
-    if (type == nullptr && is_client) {
-        types_[key.first] = std::make_shared<foreign_type>(*temporary_type(key.first), key.second);
-        return true;
-    }
-    if (type == nullptr) type = interned_foreign_type(key);
-    types_[key.first] = {std::shared_ptr<void>(), type};  // it owns nothing
-    return type != nullptr;
+    return true;
 }
 
 std::shared_ptr<const message_type> announced_types::find(std::uint64_t hash) const {

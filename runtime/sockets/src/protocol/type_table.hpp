@@ -1,11 +1,13 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <partita/runtime/ids.hpp>
 #include <partita/runtime/message.hpp>
@@ -21,12 +23,9 @@ namespace partita::detail {
 /// Records a type name sent by a peer.
 void add_type_name(std::string_view name);
 
-/// Announces the layout of the following messages of this type. It travels as the name of a type,
-/// which a node of release 0.5 ignores. Requires: the type has a layout.
-[[nodiscard]] std::string layout_announcement(const message_type&);
-/// Follows that with the upper halves of the layout, if it has any. It has the complement of the
-/// type's hash, so a node of release 0.6 takes it for the layout of a type that is never sent.
-[[nodiscard]] std::optional<std::string> type_names_announcement(const message_type&);
+/// Announces the layout of the following messages of this type. Each piece travels as the name of a
+/// type. Requires: the type has a layout.
+[[nodiscard]] std::vector<std::string> layout_announcement(const message_type&);
 
 /// The types of the messages on one connection, as their sender has announced them.
 class announced_types {
@@ -34,12 +33,14 @@ class announced_types {
     [[nodiscard]] static bool is_announcement(std::string_view name);
     /// Returns false if it is malformed or there are too many. The types of a client are not
     /// interned, because an untrusted one could fill the table.
-    [[nodiscard]] bool add(std::string_view announcement, bool is_client);
+    [[nodiscard]] bool add(std::string_view piece, bool is_client);
     /// Null if none was announced.
     [[nodiscard]] std::shared_ptr<const message_type> find(std::uint64_t hash) const;
 
    private:
     std::map<std::uint64_t, std::shared_ptr<const message_type>> types_;
+    std::size_t layout_bytes_ = 0;  // of these types
+    std::string incomplete_;        // the pieces of the next announcement
 };
 
 /// Registers a locally declared channel, exempt from the limit on peers' channels.

@@ -16,7 +16,7 @@ struct message_type {
     std::uint64_t hash = 0;
     /// Prints `commit{id: {coordinator: n1, number: 1}}`, or the size if decoding fails.
     std::string (*print)(std::span<const std::byte>) = nullptr;
-    /// Null if it is unknown, as for a message from a node of release 0.5.
+    /// Null if it is unknown. The receiver then assumes its own.
     const detail::message_layout& (*layout)(const message_type& self) = nullptr;
     [[nodiscard]] friend constexpr bool operator==(const message_type& left,
                                                    const message_type& right) {
@@ -40,17 +40,8 @@ template <described T>
 
 template <described T>
 [[nodiscard]] const message_layout& layout_of(const message_type&) {
-    static const message_layout& layout = field_digester::build(&describe_layout<T>);
-    return layout;
+    return own_layout<T>();
 }
-
-/// How the layout of a message relates to the one that its receiver has for that name.
-struct layout_match {
-    bool is_readable = true;        ///< one is the beginning of the other
-    bool has_more = false;          ///< the message has further fields
-    std::size_t fields = SIZE_MAX;  ///< of the message, if it has fewer
-};
-[[nodiscard]] layout_match match_layouts(const message_type& sent, const message_type& own);
 
 }  // namespace detail
 
@@ -61,27 +52,17 @@ inline constexpr message_type message_type_of{description_of<T>.name,
 
 namespace detail {
 
-enum class decoding : std::uint8_t { done, damaged, other_layout };
+/// Decodes a message of another build, or of another struct with the name of `own`.
+[[nodiscard]] decoding decode_foreign(const message_type& sent, const message_type& own,
+                                      const payload&, value_reader, void* value);
 
-/// Decodes a message that another build may have sent. Trailing fields that it lacks keep their
-/// values, and those that T lacks are ignored. Requires: both types have one name.
+/// Decodes a message that another build may have sent. Requires: both types have one name.
 template <described T>
 [[nodiscard]] decoding decode_message(const message_type& sent, const payload& bytes, T& value) {
-    layout_match match;
-    if (&sent != &message_type_of<T>) [[unlikely]] {
-        match = match_layouts(sent, message_type_of<T>);
-        if (!match.is_readable) return decoding::other_layout;
-        // An empty struct has a byte that is no field.
-        if (match.fields == 0 || (match.has_more && !description_of<T>.has_fields))
-            return decoding::done;
-    }
+    if (&sent != &message_type_of<T>) [[unlikely]]
+        return decode_foreign(sent, message_type_of<T>, bytes, &read_into<T>, &value);
     wire_reader reader(bytes);
-    if constexpr (requires { &wire<T>::read_first; }) {
-        if (!wire<T>::read_first(reader, value, match.fields)) return decoding::damaged;
-    } else {
-        if (!wire<T>::read(reader, value)) return decoding::damaged;
-    }
-    return reader.left() == 0 || match.has_more ? decoding::done : decoding::damaged;
+    return wire<T>::read(reader, value) && reader.left() == 0 ? decoding::done : decoding::damaged;
 }
 
 }  // namespace detail

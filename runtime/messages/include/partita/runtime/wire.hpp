@@ -115,10 +115,23 @@ void append_scalar(std::string& out, std::uint64_t);
 void append_scalar(std::string& out, double);
 void append_quoted(std::string& out, std::string_view);
 
+/// Marks the encodings of this file. The bytes of any other are opaque.
+struct standard_wire {};
+template <typename T>
+concept has_standard_wire = std::is_base_of_v<standard_wire, wire<T>>;
+
+/// Its bytes in memory are its encoding, and all values of these bytes are valid.
+template <typename T, bool = std::is_enum_v<T>>
+inline constexpr bool is_plain = std::is_arithmetic_v<T> && !std::is_same_v<T, bool> &&
+                                 std::endian::native == std::endian::little;
+template <typename T>
+inline constexpr bool is_plain<T, true> =
+    has_standard_wire<T>&& is_plain<std::underlying_type_t<T>>;
+
 }  // namespace detail
 
 template <typename T>
-requires(std::is_integral_v<T> && !std::is_same_v<T, bool>) struct wire<T> {
+requires(std::is_integral_v<T> && !std::is_same_v<T, bool>) struct wire<T> : detail::standard_wire {
     static void write(payload& out, T value) {
         const auto bits = detail::little_endian(static_cast<std::make_unsigned_t<T>>(value));
         out.append(&bits, sizeof bits);
@@ -136,7 +149,7 @@ requires(std::is_integral_v<T> && !std::is_same_v<T, bool>) struct wire<T> {
 };
 
 template <>
-struct wire<bool> {
+struct wire<bool> : detail::standard_wire {
     static void write(payload& out, bool value) { wire<std::uint8_t>::write(out, value ? 1 : 0); }
     static bool read(wire_reader& reader, bool& value) {
         std::uint8_t byte = 0;
@@ -149,7 +162,7 @@ struct wire<bool> {
 
 template <typename T>
 requires std::is_enum_v<T>
-struct wire<T> {
+struct wire<T> : detail::standard_wire {
     using base = std::underlying_type_t<T>;
     static void write(payload& out, T value) { wire<base>::write(out, static_cast<base>(value)); }
     static bool read(wire_reader& reader, T& value) {
@@ -165,7 +178,7 @@ struct wire<T> {
 
 template <typename T>
 requires std::is_floating_point_v<T>
-struct wire<T> {
+struct wire<T> : detail::standard_wire {
     using bits_type = std::conditional_t<sizeof(T) == 4, std::uint32_t, std::uint64_t>;
     static_assert(sizeof(T) == sizeof(bits_type), "float and double travel; long double does not");
     static void write(payload& out, T value) {
@@ -183,7 +196,7 @@ struct wire<T> {
 };
 
 template <>
-struct wire<std::string> {
+struct wire<std::string> : detail::standard_wire {
     static void write(payload& out, const std::string& value) {
         wire<std::uint32_t>::write(out, static_cast<std::uint32_t>(value.size()));
         out.append(value.data(), value.size());
@@ -200,7 +213,7 @@ struct wire<std::string> {
 };
 
 template <>
-struct wire<blob> {
+struct wire<blob> : detail::standard_wire {
     static void write(payload& out, const blob& value) {
         wire<std::uint32_t>::write(out, static_cast<std::uint32_t>(value.size()));
         out.append(value);
@@ -214,7 +227,7 @@ struct wire<blob> {
 };
 
 template <typename Rep, typename Period>
-struct wire<std::chrono::duration<Rep, Period>> {
+struct wire<std::chrono::duration<Rep, Period>> : detail::standard_wire {
     using value_type = std::chrono::duration<Rep, Period>;
     static void write(payload& out, value_type value) { wire<Rep>::write(out, value.count()); }
     static bool read(wire_reader& reader, value_type& value) {
@@ -237,7 +250,7 @@ struct wire<std::chrono::duration<Rep, Period>> {
 };
 
 template <>
-struct wire<time_point> {
+struct wire<time_point> : detail::standard_wire {
     static void write(payload& out, time_point value) {
         wire<duration>::write(out, value.time_since_epoch());
     }
@@ -253,7 +266,7 @@ struct wire<time_point> {
 };
 
 template <>
-struct wire<node_id> {
+struct wire<node_id> : detail::standard_wire {
     static void write(payload& out, node_id value) {
         wire<std::uint64_t>::write(out, value.bits());
     }
@@ -267,7 +280,7 @@ struct wire<node_id> {
 };
 
 template <>
-struct wire<actor_id> {
+struct wire<actor_id> : detail::standard_wire {
     static void write(payload& out, const actor_id& value) {
         wire<node_id>::write(out, value.node);
         wire<std::uint64_t>::write(out, value.local);
@@ -296,8 +309,12 @@ template <typename Container, typename Insert>
 template <typename Container>
 void write_elements(payload& out, const Container& value) {
     wire<std::uint32_t>::write(out, static_cast<std::uint32_t>(value.size()));
-    for (const auto& element : value)
-        wire<std::remove_cvref_t<decltype(element)>>::write(out, element);
+    using element = typename Container::value_type;
+    if constexpr (is_plain<element> && requires { value.data(); }) {
+        out.append(value.data(), value.size() * sizeof(element));
+    } else {
+        for (const auto& each : value) wire<element>::write(out, each);
+    }
 }
 
 template <typename Container>
@@ -315,7 +332,7 @@ void print_elements(std::string& out, const Container& value, char open, char cl
 }  // namespace detail
 
 template <typename First, typename Second>
-struct wire<std::pair<First, Second>> {
+struct wire<std::pair<First, Second>> : detail::standard_wire {
     using value_type = std::pair<First, Second>;
     static void write(payload& out, const value_type& value) {
         wire<std::remove_const_t<First>>::write(out, value.first);
@@ -332,9 +349,15 @@ struct wire<std::pair<First, Second>> {
 };
 
 template <typename T>
-struct wire<std::vector<T>> {
+struct wire<std::vector<T>> : detail::standard_wire {
     static void write(payload& out, const std::vector<T>& value) {
         detail::write_elements(out, value);
+    }
+    static bool read(wire_reader& reader, std::vector<T>& value) requires detail::is_plain<T> {
+        std::uint32_t count = 0;
+        if (!detail::read_count(reader, count) || count > reader.left() / sizeof(T)) return false;
+        value.resize(count);
+        return reader.take(value.data(), count * sizeof(T));
     }
     static bool read(wire_reader& reader, std::vector<T>& value) {
         constexpr std::size_t reserve_max = 16;  // the encoded count is untrusted
@@ -352,17 +375,16 @@ struct wire<std::vector<T>> {
 };
 
 template <typename T, std::size_t Count>
-struct wire<std::array<T, Count>> {
-    static constexpr bool raw = sizeof(T) == 1 && std::is_integral_v<T> && !std::is_same_v<T, bool>;
+struct wire<std::array<T, Count>> : detail::standard_wire {
     static void write(payload& out, const std::array<T, Count>& value) {
-        if constexpr (raw) {
-            out.append(value.data(), Count);
+        if constexpr (detail::is_plain<T>) {
+            out.append(value.data(), Count * sizeof(T));
         } else {
             for (const T& element : value) wire<T>::write(out, element);
         }
     }
     static bool read(wire_reader& reader, std::array<T, Count>& value) {
-        if constexpr (raw) return reader.take(value.data(), Count);
+        if constexpr (detail::is_plain<T>) return reader.take(value.data(), Count * sizeof(T));
         for (T& element : value) {
             if (!wire<T>::read(reader, element)) return false;
         }
@@ -374,7 +396,7 @@ struct wire<std::array<T, Count>> {
 };
 
 template <typename T>
-struct wire<std::set<T>> {
+struct wire<std::set<T>> : detail::standard_wire {
     static void write(payload& out, const std::set<T>& value) {
         detail::write_elements(out, value);
     }
@@ -394,7 +416,7 @@ struct wire<std::set<T>> {
 };
 
 template <typename Key, typename T>
-struct wire<std::map<Key, T>> {
+struct wire<std::map<Key, T>> : detail::standard_wire {
     static void write(payload& out, const std::map<Key, T>& value) {
         detail::write_elements(out, value);
     }
@@ -413,7 +435,7 @@ struct wire<std::map<Key, T>> {
 };
 
 template <typename T>
-struct wire<std::optional<T>> {
+struct wire<std::optional<T>> : detail::standard_wire {
     static void write(payload& out, const std::optional<T>& value) {
         wire<bool>::write(out, value.has_value());
         if (value) wire<T>::write(out, *value);
@@ -456,7 +478,7 @@ concept is_deque = !described<T> && requires(T & value) {
 
 template <typename T>
 requires detail::is_deque<T>
-struct wire<T> {
+struct wire<T> : detail::standard_wire {
     static void write(payload& out, const T& value) { detail::write_elements(out, value); }
     static bool read(wire_reader& reader, T& value) {
         return detail::read_elements(reader, value, [&](T& elements) {
@@ -470,7 +492,7 @@ struct wire<T> {
 
 template <typename T>
 requires detail::is_instance_of<T, std::tuple>
-struct wire<T> {
+struct wire<T> : detail::standard_wire {
     static_assert(std::tuple_size_v<T> != 0, "use std::monostate in place of an empty tuple");
     static void write(payload& out, const T& value) {
         std::apply([&](const auto&... each) { (partita::encode(out, each), ...); }, value);
@@ -493,7 +515,7 @@ struct wire<T> {
 
 template <typename T>
 requires std::is_same_v<T, std::monostate>
-struct wire<T> {
+struct wire<T> : detail::standard_wire {
     static void write(payload& out, T) { wire<bool>::write(out, false); }
     static bool read(wire_reader& reader, T&) {
         bool byte = false;
@@ -504,7 +526,7 @@ struct wire<T> {
 
 template <typename T>
 requires detail::is_instance_of<T, std::variant>
-struct wire<T> {
+struct wire<T> : detail::standard_wire {
     static_assert(std::variant_size_v<T> <= UINT8_MAX, "the index of a variant has one byte");
     static void write(payload& out, const T& value) {
         wire<std::uint8_t>::write(out, static_cast<std::uint8_t>(value.index()));
@@ -534,7 +556,7 @@ struct wire<T> {
 };
 
 template <described T>
-struct wire<T> {
+struct wire<T> : detail::standard_wire {
     static constexpr bool has_fields = description_of<T>.has_fields;
 
     static void write(payload& out, const T& value) {
@@ -544,18 +566,14 @@ struct wire<T> {
             wire<std::remove_cvref_t<decltype(member)>>::write(out, member);
         });
     }
-    static bool read(wire_reader& reader, T& value) { return read_first(reader, value, SIZE_MAX); }
-    /// Leaves the later fields as they are.
-    static bool read_first(wire_reader& reader, T& value, std::size_t count) {
+    static bool read(wire_reader& reader, T& value) {
         bool ok = true;
-        std::size_t index = 0;
         if constexpr (!has_fields) {
             std::uint8_t byte = 0;
             ok = wire<std::uint8_t>::read(reader, byte) && byte == 0;
         }
         for_each_field(value, [&](std::string_view, auto& member) {
-            if (ok && index++ < count)
-                ok = wire<std::remove_cvref_t<decltype(member)>>::read(reader, member);
+            ok = ok && wire<std::remove_cvref_t<decltype(member)>>::read(reader, member);
         });
         return ok;
     }
