@@ -21,6 +21,25 @@ void simulated_storage::write(const storage_batch& changes, envelope_ptr receipt
     (void)clock.start_timer(due - now, std::move(receipt));
 }
 
+std::optional<std::string> simulated_storage::exchange(const std::string& key,
+                                                       std::optional<std::string> value) const {
+    const auto entry = written_.lower_bound(key);
+    if (entry == written_.end() || entry->first != key) {
+        if (value) written_.emplace_hint(entry, key, std::move(*value));
+        return std::nullopt;
+    }
+    if (value) return std::exchange(entry->second, std::move(*value));
+    return std::move(written_.extract(entry).mapped());
+}
+
+void simulated_storage::change(std::string_view key, std::optional<std::string> value) {
+    finish_due();
+    std::string name(key);
+    std::optional<std::string> previous = exchange(name, std::move(value));
+    replaced_.try_emplace(std::move(name), std::move(previous));
+    dirty_ = true;
+}
+
 /// Without changes there is nothing to lose, and no site.
 void simulated_storage::sync() {
     if (!dirty_) return;
@@ -28,7 +47,7 @@ void simulated_storage::sync() {
     operation.of_storage = true;
     notify_watcher(operation);
     if (watcher_ == nullptr) return;  // the node crashed first
-    durable_ = written_;
+    replaced_.clear();
     dirty_ = false;
 }
 
@@ -50,15 +69,10 @@ void simulated_storage::finish(const envelope& receipt) {
 
 void simulated_storage::finish_first() const {
     for (const auto& [key, value] : pending_.front().changes) {
-        for (entries* const each : {&written_, &durable_}) {
-            if (value) {
-                each->insert_or_assign(key, *value);
-            } else {
-                each->erase(key);
-            }
-        }
+        exchange(key, value);
+        replaced_.erase(key);
     }
-    pending_.erase(pending_.begin());
+    pending_.pop_front();
 }
 
 std::unique_ptr<simulated_storage> simulated_storage::after_crash() {
@@ -75,7 +89,8 @@ std::unique_ptr<simulated_storage> simulated_storage::after_crash() {
         survivor->pending_.pop_back();
     }
     while (!survivor->pending_.empty()) survivor->finish_first();
-    survivor->written_ = survivor->durable_;
+    for (auto& [key, value] : std::exchange(survivor->replaced_, {}))
+        survivor->exchange(key, std::move(value));
     survivor->dirty_ = false;
     if (!survivor->files_.empty()) survivor->files_.front().volume().lose_unsynced();
     return survivor;

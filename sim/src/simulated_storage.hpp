@@ -1,5 +1,6 @@
 #pragma once
 
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -21,15 +22,9 @@ class simulated_storage final : public storage_port {
         : node_(node), watcher_(&watcher) {}
 
     void put(std::string_view key, std::string_view value) override {
-        finish_due();
-        written_.insert_or_assign(std::string(key), std::string(value));
-        dirty_ = true;
+        change(key, std::string(value));
     }
-    void erase(std::string_view key) override {
-        finish_due();
-        if (const auto entry = written_.find(key); entry != written_.end()) written_.erase(entry);
-        dirty_ = true;
-    }
+    void erase(std::string_view key) override { change(key, std::nullopt); }
     void sync() override;
     [[nodiscard]] std::optional<std::string> value_of(std::string_view key) const override {
         finish_due();
@@ -76,14 +71,19 @@ class simulated_storage final : public storage_port {
             finish_first();
     }
     void finish_first() const;
+    void change(std::string_view key, std::optional<std::string> value);
+    /// Sets or erases the key in written_, and returns its previous value.
+    std::optional<std::string> exchange(const std::string& key,
+                                        std::optional<std::string> value) const;
     void notify_watcher(disk_operation& operation) const {
         if (watcher_ != nullptr && *watcher_) (*watcher_)(node_, operation);
     }
 
     // Mutable because reads apply overdue batches lazily.
     mutable entries written_;
-    mutable entries durable_;
-    mutable std::vector<pending_batch> pending_;
+    // The durable values of the keys that have changed since the last sync.
+    mutable std::map<std::string, std::optional<std::string>> replaced_;
+    mutable std::list<pending_batch> pending_;
     bool dirty_ = false;
     node_id node_;
     const disk_watcher* watcher_;  // null after a crash

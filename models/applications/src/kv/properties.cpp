@@ -40,8 +40,10 @@ class convergence {
                 rosters_[each.node] = std::move(note->members);
             if (auto note = note_in<replica_holds>(trial.trace, each))
                 objects_[each.node][note->key] = std::move(note->content);
-            if (auto note = note_in<version_made>(trial.trace, each))
-                versions_[note->key].push_back({each.node, each.at, std::move(note->what)});
+            if (auto note = note_in<version_made>(trial.trace, each)) {
+                const origin writer{each.node, note->what.deleted ? "" : note->what.value};
+                versions_[note->key][writer].push_back({each.node, each.at, std::move(note->what)});
+            }
         }
     }
 
@@ -66,6 +68,9 @@ class convergence {
     }
 
    private:
+    using noted_version = trace::noted<version>;
+    using origin = std::pair<node_id, std::string>;  // the coordinator and the value, if any
+
     /// Returns the owners of `key` by the roster of `node`, merged with those of its members.
     [[nodiscard]] std::vector<node_id> owners(node_id node, const std::string& key) {
         roster all = rosters_[node];
@@ -105,14 +110,19 @@ class convergence {
         const auto versions = versions_.find(write.command.arguments[0]);
         if (versions == versions_.end()) return false;
         if (deletes && last.absent()) return true;
-        return std::ranges::any_of(versions->second, [&](const trace::noted<version>& each) {
-            // Values are unique; deletes are identified by their time.
-            const bool same = deletes ? each.value.deleted && each.at >= write.invoked &&
-                                            each.at <= write.responded
-                                      : each.value.value == write.command.arguments[1];
-            if (each.node != node_id(write.command.node)) return false;
-            return same && covers(options_.versions, last, object{{each.value}});
-        });
+        const auto matches = versions->second.find(
+            {node_id(write.command.node), deletes ? "" : write.command.arguments[1]});
+        if (matches == versions->second.end()) return false;
+        // Values are unique; deletes are identified by their time.
+        const auto& all = matches->second;
+        auto it = deletes ? std::ranges::lower_bound(all, write.invoked, {}, &noted_version::at)
+                          : all.begin();
+        for (; it != all.end() && (!deletes || it->at <= write.responded); ++it) {
+            if ((it->value.deleted || !deletes) &&
+                covers(options_.versions, last, object{{it->value}}))
+                return true;
+        }
+        return false;
     }
     [[nodiscard]] std::string describe_replicas(const std::vector<node_id>& all,
                                                 const std::string& key) {
@@ -127,7 +137,7 @@ class convergence {
     std::set<node_id> up_;
     std::map<node_id, roster> rosters_;
     std::map<node_id, std::map<std::string, object>> objects_;
-    std::map<std::string, std::vector<trace::noted<version>>> versions_;  // oldest first
+    std::map<std::string, std::map<origin, std::vector<noted_version>>> versions_;  // oldest first
     std::map<std::set<node_id>, ring> rings_;
 };
 
