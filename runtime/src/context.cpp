@@ -138,7 +138,10 @@ actor_id context::spawn_fiber(std::string_view name, fiber_function body) {
 
 monitor_handle context::monitor(actor_id target, const send_options& options) {
     const std::uint64_t number = home_->next_correlation();
-    home_->monitors.watch({cell_->id, number, false, options.reliable.value_or(false)}, target,
+    home_->monitors.watch({.own = cell_->id,
+                           .other = target,
+                           .number = number,
+                           .reliable = options.reliable.value_or(false)},
                           options);
     return {target, number};
 }
@@ -204,7 +207,8 @@ void fiber_context::reject(const envelope& message, detail::decoding status) {
 }
 
 void fiber_context::watch_call(actor_id target, std::uint64_t correlation) {
-    home_->monitors.watch({cell_->id, correlation, true, false}, target, {});
+    home_->monitors.watch(
+        {.own = cell_->id, .other = target, .number = correlation, .for_reply = true}, {});
 }
 void fiber_context::unwatch_call(actor_id target, std::uint64_t correlation) {
     home_->monitors.unwatch(cell_->id, target, correlation);

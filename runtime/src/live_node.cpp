@@ -139,6 +139,7 @@ void live_node::end(actor_cell& cell, std::string_view reason) {
     record(event_kind::exit, nullptr, cell.id, current_event, reason);
     const bool had_name = actors.names.erase(cell);
     if (had_name) ports.tasks->name_changed(cell.name_digest, false);
+    cell.exit_index = static_cast<std::uint32_t>(ended_.size());
     ended_.push_back({&cell, std::string(reason)});
     monitors.notify_watchers(cell.id, reason, cell.id);
     if (had_name) monitors.notify_watchers(actor_id{id, cell.name_digest}, reason, cell.id);
@@ -167,10 +168,10 @@ void live_node::destroy_ended_actors() {
 }
 
 std::string_view live_node::exit_reason_of(actor_id actor) const {
-    for (const ended_actor& each : ended_) {
-        if (each.cell->id == actor) return each.reason;
-    }
-    return end_reason::no_actor;
+    const actor_cell* const cell = actors.find_spawned(actor);
+    const bool is_listed = cell != nullptr && cell->exit_index < ended_.size() &&
+                           ended_[cell->exit_index].cell == cell;
+    return is_listed ? std::string_view(ended_[cell->exit_index].reason) : end_reason::no_actor;
 }
 
 void live_node::register_name(actor_cell& cell, std::string_view name) {

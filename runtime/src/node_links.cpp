@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <string>
 
-#include "containers.hpp"
 #include "decoded.hpp"
 #include "live_node.hpp"
 
@@ -16,13 +15,13 @@ std::string over_a_link(std::string_view reason) {
 }
 
 void node_links::link(actor_id self, actor_id other, const send_options& options) {
-    auto& ends = links_[self];
-    if (contains(ends, other, &end::other)) return;
-    ends.push_back({other, self, options.reliable.value_or(false)});
+    if (!links_.find({self, other}).empty()) return;
+    links_.add(
+        {.own = self, .other = other, .alias = self, .reliable = options.reliable.value_or(false)});
     if (other.node == home_.id && home_.ports.tasks->threads() == 1) {
         // Link immediately, so that a parent sees the exit of a child that never waits.
         if (const actor_cell* const cell = home_.find(other)) {
-            links_[cell->id].push_back({self, other, false});
+            links_.add({.own = cell->id, .other = self, .alias = other});
             return;
         }
         return home_.send(other, self, actor_exit_signal{std::string(home_.exit_reason_of(other))});
@@ -36,16 +35,12 @@ void node_links::unlink(actor_id self, actor_id other) {
         home_.send(self, other, actor_unlink_request{}, reliable_if(removed->reliable));
 }
 
-std::optional<node_links::end> node_links::remove(actor_id self, actor_id other) {
-    const auto row = links_.find(self);
-    if (row == links_.end()) return std::nullopt;
-    std::optional<end> removed;
+std::optional<actor_tie> node_links::remove(actor_id self, actor_id other) {
+    std::optional<actor_tie> removed;
     // Two actors that link to each other locally store the link twice.
-    std::erase_if(row->second, [&](const end& each) {
-        if (each.other == other && (!removed || each.reliable)) removed = each;
-        return each.other == other;
-    });
-    if (row->second.empty()) links_.erase(row);
+    for (const actor_tie& each : links_.extract({self, other})) {
+        if (!removed || each.reliable) removed = each;
+    }
     return removed;
 }
 
@@ -60,10 +55,9 @@ void node_links::trap(actor_id actor, bool enable) {
 bool node_links::tolerated(actor_id actor) const {
     if (tolerant_.empty()) return false;
     if (tolerant_.contains(starting_)) return true;
-    const auto row = links_.find(actor);
-    return row != links_.end() && std::ranges::any_of(row->second, [&](const end& each) {
-               return tolerant_.contains(each.other);
-           });
+    return std::ranges::any_of(links_.find({actor}), [&](const actor_tie& each) {
+        return tolerant_.contains(each.other);
+    });
 }
 
 void node_links::take(const envelope& message) {
@@ -82,8 +76,10 @@ void node_links::accept(const envelope& request, const actor_cell* target) {
                           actor_exit_signal{std::string(end_reason::no_actor)});
     }
     remove(target->id, request.source);  // in case of a duplicate
-    links_[target->id].push_back(
-        {request.source, request.destination, request.delivery != nullptr});
+    links_.add({.own = target->id,
+                .other = request.source,
+                .alias = request.destination,
+                .reliable = request.delivery != nullptr});
     if (request.source.node != home_.id) home_.watch(request.source.node);
 }
 
@@ -100,32 +96,20 @@ void node_links::signal(actor_cell& cell, actor_id sender, std::string_view reas
 void node_links::ended(actor_id actor, std::string_view reason) {
     trapping_.erase(actor);
     tolerant_.erase(actor);
-    const auto row = links_.extract(actor);
-    if (!row) return;
-    const actor_exit_signal notice{std::string(reason)};
-    for (const end& each : row.mapped())
-        home_.send(each.self, each.other, notice, reliable_if(each.reliable));
+    for (const actor_tie& each : links_.extract({actor})) {
+        home_.send(each.alias, each.other, actor_exit_signal{std::string(reason)},
+                   reliable_if(each.reliable));
+    }
 }
 
-bool node_links::involves(node_id other) const {
-    return std::ranges::any_of(links_, [other](const auto& row) {
-        return std::ranges::any_of(row.second,
-                                   [other](const end& each) { return each.other.node == other; });
-    });
-}
+bool node_links::involves(node_id other) const { return links_.involves(other); }
 
 void node_links::node_lost(node_id peer) {
-    std::vector<std::pair<actor_id, actor_id>> pairs;
-    for (const auto& [self, ends] : links_) {
-        for (const end& each : ends) {
-            if (each.other.node == peer) pairs.emplace_back(self, each.other);
-        }
-    }
-    for (const auto& [self, other] : pairs) {
-        const actor_exit_signal notice{std::string(end_reason::node_down)};
-        home_.send(other, self, notice);
+    const actor_exit_signal notice{std::string(end_reason::node_down)};
+    for (const actor_tie& each : links_.find_on(peer)) {
+        home_.send(each.other, each.own, notice);
         // The peer may still be up and unaware of the disconnect.
-        home_.send(self, other, notice);
+        home_.send(each.own, each.other, notice);
     }
 }
 

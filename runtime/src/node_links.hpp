@@ -1,14 +1,13 @@
 #pragma once
 
-#include <map>
 #include <optional>
 #include <set>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include <partita/runtime/context_access.hpp>
 
+#include "actor_ties.hpp"
 #include "node_messages.hpp"
 
 namespace partita::detail {
@@ -46,18 +45,13 @@ class node_links {
     [[nodiscard]] bool involves(node_id) const;
 
    private:
-    struct end {
-        actor_id other;
-        actor_id self;  ///< the address by which `other` knows this actor
-        bool reliable = false;
-    };
     /// Removes and returns the link, if there is one.
-    std::optional<end> remove(actor_id self, actor_id other);
+    std::optional<actor_tie> remove(actor_id self, actor_id other);
     void accept(const envelope& request, const actor_cell* target);
     void signal(actor_cell&, actor_id sender, std::string_view reason, bool is_request);
 
     live_node& home_;
-    std::map<actor_id, std::vector<end>> links_;  // by local actor
+    actor_ties links_;
     std::set<actor_id> trapping_;
     std::set<actor_id> tolerant_;
     actor_id starting_;  // the supervisor that is starting a child

@@ -4,10 +4,10 @@
 #include <map>
 #include <optional>
 #include <string_view>
-#include <utility>
-#include <vector>
 
 #include <partita/runtime/context.hpp>
+
+#include "actor_ties.hpp"
 
 namespace partita::detail {
 
@@ -18,14 +18,8 @@ class node_monitors {
    public:
     explicit node_monitors(live_node& home) : home_(home) {}
 
-    struct monitor {
-        actor_id watcher;
-        std::uint64_t number = 0;
-        /// The watcher awaits the reply with this number and gets request_failed, not `down`.
-        bool for_reply = false;
-        bool reliable = false;
-    };
-    void watch(const monitor&, actor_id watched, const send_options&);
+    /// `own` is the watcher.
+    void watch(const actor_tie&, const send_options&);
     /// Without a number, cancels all of the watcher's monitors of `watched`.
     void unwatch(actor_id watcher, actor_id watched, std::optional<std::uint64_t> number);
 
@@ -41,15 +35,14 @@ class node_monitors {
     [[nodiscard]] bool involves(node_id) const;
 
    private:
-    using watch_key = std::pair<actor_id, actor_id>;  // watcher, watched
-
-    void notify(const monitor&, actor_id watched, std::string_view reason,
+    void cancel(const actor_tie&);
+    void notify(const actor_tie&, std::string_view reason,
                 std::optional<std::uint64_t> partition_key);
     [[nodiscard]] bool handle_down(const envelope&, const down&);
 
     live_node& home_;
-    std::map<actor_id, std::vector<monitor>> watchers_;   // by local watched actor
-    std::map<watch_key, std::vector<monitor>> watching_;  // monitors held by local actors
+    actor_ties watchers_;  // `own` is watched
+    actor_ties watching_;  // `own` watches
 };
 
 /// Keeps the requests of handler actors until they are answered, fail or time out.

@@ -112,9 +112,13 @@ void node_peers::notify_membership(const Event& event) {
 
 template <described Event>
 void node_peers::notify_watchers(const Event& event) {
-    std::erase_if(watchers_, [&](actor_id actor) { return home_.find(actor) == nullptr; });
-    for (const actor_id watcher : std::vector(watchers_))
-        home_.send(membership_address(), watcher, event);
+    for (const actor_tie& each : watchers_.find({membership_address()})) {
+        if (home_.find(each.other) == nullptr) {
+            unwatch(each.other);
+        } else {
+            home_.send(each.own, each.other, event);
+        }
+    }
 }
 
 void node_peers::contact_known(const std::string& address, node_id peer) {
@@ -191,8 +195,8 @@ void node_peers::connect_to_preset_members() {
 }
 
 void node_peers::watch(actor_id watcher) {
-    if (contains(watchers_, watcher)) return;
-    watchers_.push_back(watcher);
+    if (!watchers_.find({membership_address(), watcher}).empty()) return;
+    watchers_.add({membership_address(), watcher});
     for (const auto& [id, incarnation] : table.incarnations()) {
         home_.send(membership_address(), watcher, node_up{id, incarnation});
     }

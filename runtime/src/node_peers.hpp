@@ -13,6 +13,8 @@
 #include <partita/runtime/node_events.hpp>
 #include <partita/runtime/overlay.hpp>
 
+#include "actor_ties.hpp"
+
 namespace partita::detail {
 
 class live_node;
@@ -90,7 +92,7 @@ class node_peers {
     void report_members(const overlay_actions&);
 
     void watch(actor_id watcher);
-    void unwatch(actor_id watcher) { std::erase(watchers_, watcher); }
+    void unwatch(actor_id watcher) { watchers_.extract({membership_address(), watcher}); }
     /// With preset membership, the first request for node events opens the connections.
     void connect_to_preset_members();
 
@@ -119,7 +121,7 @@ class node_peers {
     void apply_to_preset(const overlay_event&);
 
     live_node& home_;
-    std::vector<actor_id> watchers_;  // in order of subscription
+    actor_ties watchers_;  // `own` is membership_address()
     bool preset_connected_ = false;
 };
 

@@ -320,7 +320,7 @@ void world::lose(const pending& event, std::string_view reason) {
 
 std::uint64_t world::push(time_point time, pending&& event) {
     // Stops a handler that sends in an infinite loop.
-    if (space_.queue_->size() >= options_.pending_max) throw bound_reached{"mailbox bound"};
+    if (space_.queue_->size() >= options_.pending_max) throw bound_reached{"pending_max"};
     return space_.queue_->push(time, now_, std::move(event));
 }
 

@@ -242,7 +242,7 @@ TEST(isolation, leaves_virtual_loops_and_deadlocks_to_the_simulator) {
         cli::run_isolated(flooding, undisturbed(flooding), {.watchdog = 60s, .sentinel_every = 0})
             .violation.value()
             .kind,
-        "mailbox bound");
+        "pending_max");
     const application ticking =
         planted([](context& self, const ping& message) { self.send_after(0s, message); });
     EXPECT_EQ(

@@ -1,8 +1,14 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <array>
 #include <cstring>
 #include <set>
+#include <stdexcept>
+#include <vector>
 
 #include <partita/runtime/ids.hpp>
 #include <partita/runtime/overlay.hpp>
@@ -132,18 +138,41 @@ TEST(random_source, shuffles_all_permutations_about_equally) {
     }
 }
 
-TEST(stack_pool, notices_a_stack_that_was_overrun) {
-    stack_pool pool({.stack_bytes = 16 * 1024, .guarded_max = 0});
-    const stack_pool::stack taken = pool.take();
-    EXPECT_EQ(taken.bytes, 16U * 1024);
-    EXPECT_TRUE(stack_pool::intact(taken));
-    std::memset(taken.bottom, 0, taken.bytes / 2);
-    EXPECT_FALSE(stack_pool::intact(taken));
-    pool.give_back(taken);
-    const stack_pool::stack again = pool.take();
-    EXPECT_EQ(again.bottom, taken.bottom) << "used again";
-    EXPECT_TRUE(stack_pool::intact(again));
-    pool.give_back(again);
+/// Asks the kernel, so that the test needs no signal.
+bool is_readable(const std::byte* address) {
+    std::array<int, 2> ends{};
+    EXPECT_EQ(pipe(ends.data()), 0);
+    const bool is_copied = syscall(SYS_write, ends[1], address, 1) == 1;
+    for (const int each : ends) close(each);
+    return is_copied;
+}
+
+TEST(stack_pool, guards_each_running_stack_also_beyond_the_limit_of_mappings) {
+    for (const bool marks_guards : {true, false}) {
+        stack_pool pool({.guarded_max = 2, .marks_guards = marks_guards});
+        std::vector<stack_pool::stack> all;
+        for (int count = 0; count < 6; ++count) all.push_back(pool.take());
+        const stack_pool::stack outer = all.front();
+        if (outer.shares_guard) pool.enter(outer);
+        for (std::size_t turn = 0; turn < 15; ++turn) {
+            const stack_pool::stack inner = all[1 + turn % 5];
+            if (inner.shares_guard) pool.enter(inner);
+            for (const stack_pool::stack& each : {outer, inner}) {
+                EXPECT_TRUE(is_readable(each.bottom));
+                EXPECT_FALSE(is_readable(each.bottom - 4'097));
+                EXPECT_FALSE(is_readable(each.bottom - stack_pool::guard_bytes));
+            }
+            if (inner.shares_guard) pool.leave(inner);
+        }
+    }
+}
+
+TEST(stack_pool, has_the_size_that_the_program_has_set) {
+    const std::size_t usual = partita::fiber_stack_bytes();
+    partita::set_fiber_stack_bytes(1U << 20);
+    EXPECT_EQ(stack_pool().take().bytes, 1U << 20);
+    partita::set_fiber_stack_bytes(usual);
+    EXPECT_THROW(partita::set_fiber_stack_bytes(64), std::invalid_argument);
 }
 
 TEST(stack_pool, hands_out_stacks_that_do_not_overlap) {

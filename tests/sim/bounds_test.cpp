@@ -50,7 +50,7 @@ TEST(bounds, endless_send_in_one_handler_hits_the_pending_bound) {
             },
             options);
         it.finish();
-        EXPECT_EQ(it.end_text(), "mailbox bound") << remote;
+        EXPECT_EQ(it.end_text(), "pending_max") << remote;
     }
 }
 
@@ -68,7 +68,7 @@ TEST(bounds, a_monitored_fiber_that_hits_a_bound_does_not_crash_the_simulator) {
         },
         options);
     it.finish();
-    EXPECT_EQ(it.end_text(), "mailbox bound");
+    EXPECT_EQ(it.end_text(), "pending_max");
 }
 
 TEST(bounds, a_fiber_whose_exit_hits_a_bound_does_not_crash_the_simulator) {
@@ -86,7 +86,7 @@ TEST(bounds, a_fiber_whose_exit_hits_a_bound_does_not_crash_the_simulator) {
         },
         options);
     it.finish();
-    EXPECT_EQ(it.end_text(), "mailbox bound");
+    EXPECT_EQ(it.end_text(), "pending_max");
 }
 
 TEST(bounds, a_fiber_that_never_receives_hits_the_mailbox_bound) {
@@ -105,7 +105,7 @@ TEST(bounds, a_fiber_that_never_receives_hits_the_mailbox_bound) {
     it.finish();
     ASSERT_TRUE(it->end());
     EXPECT_EQ(it->end()->kind, event_kind::bound);
-    EXPECT_EQ(it.end_text(), "mailbox bound");
+    EXPECT_EQ(it.end_text(), "mailbox_max");
 }
 
 TEST(failure, an_exception_in_a_handler_ends_the_world_with_its_text) {
@@ -156,22 +156,30 @@ TEST(failure, an_exception_in_a_monitored_actor_is_its_exit_reason) {
     }));
 }
 
-TEST(failure, a_fiber_stack_overflow_is_detected) {
+/// Its frame is larger than a stack and its guard together, and it touches only the far end.
+[[gnu::noinline]] void use_large_frame(fiber_context&) {
+    char large[360 * 1024];
+    large[0] = 1;
+    asm volatile("" : : "r"(large) : "memory");
+}
+
+void overflow_next_to_a_waiting_fiber(const stack_pool::options& stacks) {
+    workspace space(stacks);
+    world it(world_options{}, space);
+    it.start({node_id("n1")}, [](node& here) {
+        for (int count = 0; count < 3; ++count)
+            here.spawn_fiber("", [](fiber_context& self) { self.sleep(1s); });
+        here.spawn_fiber("deep", use_large_frame);
+    });
+}
+
+TEST(failure, a_fiber_stack_overflow_ends_the_process_and_names_the_actor) {
 #if defined(PARTITA_TEST_SANITIZED)
     GTEST_SKIP() << "a sanitizer detects the overflow itself, and its frames exceed the stack";
 #endif
-    workspace space(stack_pool::options{.stack_bytes = 32 * 1024, .guarded_max = 0});
-    world it(world_options{}, space);
-    it.start({node_id("n1")}, [](node& here) {
-        // The unused stack of the neighbouring fiber lies below the one that overflows.
-        here.spawn_fiber("", [](fiber_context& self) { self.sleep(1s); });
-        here.spawn_fiber("deep", [](fiber_context&) {
-            volatile char large[30 * 1024];
-            for (volatile char& each : large) each = 1;
-        });
-    });
-    ASSERT_TRUE(it.end());
-    EXPECT_EQ(it.end()->text, "stack overflow in a fiber actor");
+    const char* const line = "stack overflow in the fiber actor 'deep': its stack has 64 KiB";
+    EXPECT_DEATH(overflow_next_to_a_waiting_fiber({}), line);
+    EXPECT_DEATH(overflow_next_to_a_waiting_fiber({.guarded_max = 1, .marks_guards = false}), line);
 }
 
 }  // namespace bounds_test

@@ -43,7 +43,7 @@ outcome run(const application& application, const schedule& schedule, const run_
     constexpr std::size_t listening_stack_bytes = 1 << 20;
     stack_pool::options stacks;
     if (options.listener != nullptr && detail::system_of(application).wording.is_debugged_remotely)
-        stacks.stack_bytes = listening_stack_bytes;
+        stacks.stack_bytes = std::max(stacks.stack_bytes, listening_stack_bytes);
     workspace space(stacks);
     return run_with(application, schedule, options, space, {.uses_cache = false});
 }

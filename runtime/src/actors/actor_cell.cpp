@@ -65,15 +65,10 @@ void handler_cell::take(detail::live_node& home, envelope_ptr&& message, event_k
 
 fiber_cell::~fiber_cell() { alive = false; }
 
-inline void fiber_cell::run(detail::live_node& home) {
-    fiber_->resume();
-    if (!fiber_->stack_intact()) {
-        home.fail(*this, event_kind::failure, "stack overflow in a fiber actor");
-    }
-}
+inline void fiber_cell::run(detail::live_node&) { fiber_->resume(); }
 
 void fiber_cell::start(detail::live_node& home) {
-    fiber_.emplace(home.stacks, [this, &home] {
+    fiber_.emplace(home.stacks, *this, [this, &home] {
         fiber_context self(home, *this);
         // Guard end() too: notifying monitors may hit a bound, and no exception may leave a fiber.
         guarded(home, *this, [&] {

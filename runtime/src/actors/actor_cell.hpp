@@ -38,7 +38,8 @@ class actor_cell {
     std::string name;
     std::uint64_t name_digest = 0;  // of the address by name; 0 = none
     bool alive = true;
-    bool is_answer = false;  // the current message is a reply
+    bool is_answer = false;        // the current message is a reply
+    std::uint32_t exit_index = 0;  // see live_node::exit_reason_of
     // Origin of the current message.
     actor_id sender;
     partita::caller caller;
@@ -80,10 +81,8 @@ class fiber_cell final : public actor_cell {
     }
 
     [[nodiscard]] fiber_cell* as_fiber() override { return this; }
-    /// Whether the caller is running on this actor's fiber.
-    [[nodiscard]] bool runs_here() const { return fiber_ && fiber_->runs_here(); }
 
-    // The following four require runs_here().
+    // The following four must be called on this actor's fiber.
 
     /// Blocks before a send until a reliable message can be buffered. Requires: a delivery layer.
     void wait_for_space(detail::live_node&, actor_id target, const send_options&);

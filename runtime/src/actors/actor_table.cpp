@@ -51,16 +51,10 @@ actor_cell* actor_table::find_old(std::uint64_t ordinal) const {
 }
 
 fiber_cell* actor_table::running_fiber() const {
-    const auto runs_here = [](const std::unique_ptr<actor_cell>& cell) {
-        return cell && cell->as_fiber() != nullptr && cell->as_fiber()->runs_here();
-    };
-    for (const auto& each : young_) {
-        if (runs_here(each)) return each->as_fiber();
-    }
-    for (const auto& [ordinal, each] : old_) {
-        if (runs_here(each)) return each->as_fiber();
-    }
-    return nullptr;
+    const fiber* const running = fiber::running();
+    if (running == nullptr || !running->runs_here()) return nullptr;
+    fiber_cell& cell = running->actor();
+    return find_spawned(cell.id) == &cell ? &cell : nullptr;  // it may be on another node
 }
 
 void actor_table::remove(std::uint64_t ordinal) {

@@ -56,13 +56,16 @@ class actor_table {
     [[nodiscard]] std::uint64_t next_local() const { return prefix_ | (first_ + young_.size()); }
     [[nodiscard]] actor_cell* find(actor_id actor) const {
         if (actor.is_named()) return names.find(actor.local);
-        if (actor.local - actor.ordinal() != prefix_) return nullptr;
-        const std::uint64_t index = actor.ordinal() - first_;
-        actor_cell* const cell =
-            index < young_.size() ? young_[index].get() : find_old(actor.ordinal());
+        actor_cell* const cell = find_spawned(actor);
         return cell != nullptr && cell->alive ? cell : nullptr;
     }
-    /// The actor on whose fiber the caller runs, or null. Searches linearly.
+    /// Not by name. Also finds an actor that has ended, until it is removed.
+    [[nodiscard]] actor_cell* find_spawned(actor_id actor) const {
+        if (actor.local - actor.ordinal() != prefix_) return nullptr;
+        const std::uint64_t index = actor.ordinal() - first_;
+        return index < young_.size() ? young_[index].get() : find_old(actor.ordinal());
+    }
+    /// The actor on whose fiber the caller runs, or null.
     [[nodiscard]] fiber_cell* running_fiber() const;
     void add(std::unique_ptr<actor_cell>);
     void remove(std::uint64_t ordinal);

@@ -2,6 +2,7 @@
 
 #include <cxxabi.h>
 
+#include <cstdint>
 #include <utility>
 
 namespace partita::detail {
@@ -19,17 +20,30 @@ struct borrowed_stack {
     void deallocate(boost::context::stack_context&) noexcept {}
 };
 
+thread_local fiber* innermost_fiber = nullptr;
+
 }  // namespace
 
 exception_state& exception_state::current() {
     return *reinterpret_cast<exception_state*>(abi::__cxa_get_globals());
 }
 
-fiber::fiber(stack_pool& pool, std::function<void()> body)
+const fiber* fiber::running() { return innermost_fiber; }
+
+bool fiber::is_in_guard(const void* address) const {
+    constexpr std::size_t colour_bytes_max = 4'096;  // between the guard and the stack
+    const std::uintptr_t depth =
+        reinterpret_cast<std::uintptr_t>(stack_.bottom) - reinterpret_cast<std::uintptr_t>(address);
+    return depth <= stack_pool::guard_bytes + colour_bytes_max;
+}
+
+fiber::fiber(stack_pool& pool, fiber_cell& actor, std::function<void()> body)
     : pool_(&pool),
+      actor_(&actor),
       stack_(pool.take()),
       body_(std::move(body)),
-      current_exceptions_(&exception_state::current()) {
+      current_exceptions_(&exception_state::current()),
+      running_(&innermost_fiber) {
     inside_.own_fiber = make_tsan_fiber();
     continuation_ = boost::context::fiber(
         std::allocator_arg, borrowed_stack{stack_}, [this](boost::context::fiber&& resumer) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <boost/context/fiber.hpp>
+#include <cstddef>
 #include <functional>
 #include <utility>
 
@@ -8,6 +9,10 @@
 #include <partita/runtime/stack_pool.hpp>
 
 #include "actors/sanitizers.hpp"
+
+namespace partita {
+class fiber_cell;
+}  // namespace partita
 
 namespace partita::detail {
 
@@ -29,7 +34,7 @@ struct exception_state {
 /// from one thread, and no exception but fiber_cancelled escapes the body.
 class fiber {
    public:
-    fiber(stack_pool&, std::function<void()> body);
+    fiber(stack_pool&, fiber_cell& actor, std::function<void()> body);
     ~fiber();
     fiber(const fiber&) = delete;
     fiber& operator=(const fiber&) = delete;
@@ -39,12 +44,16 @@ class fiber {
 
     /// Runs the body until it suspends or returns.
     [[gnu::always_inline]] void resume() {
+        if (stack_.shares_guard) pool_->enter(stack_);
+        fiber* const outer = std::exchange(*running_, this);
         outside_.own_fiber = current_tsan_fiber();
         std::swap(*current_exceptions_, exceptions_);
         before_switch_to(outside_, stack_.bottom, stack_.bytes, false, inside_.own_fiber);
         continuation_ = std::move(continuation_).resume();
         after_switch(outside_, nullptr, nullptr);
         std::swap(*current_exceptions_, exceptions_);
+        *running_ = outer;
+        if (stack_.shares_guard) pool_->leave(stack_);
     }
     /// Called inside the body. Returns control to the caller of resume().
     [[gnu::always_inline]] void suspend() {
@@ -68,16 +77,22 @@ class fiber {
         return std::less_equal<>{}(stack_.bottom, frame) &&
                std::less<>{}(frame, stack_.bottom + stack_.bytes);
     }
-    /// False after a stack overflow.
-    [[nodiscard]] bool stack_intact() const { return stack_pool::intact(stack_); }
+    /// The innermost fiber that the calling thread has resumed, or null.
+    [[nodiscard]] static const fiber* running();
+    [[nodiscard]] fiber_cell& actor() const { return *actor_; }
+    [[nodiscard]] std::size_t stack_bytes() const { return stack_.bytes; }
+    /// Whether a fault at this address is an overflow of the stack.
+    [[nodiscard]] bool is_in_guard(const void* address) const;
 
    private:
     stack_pool* pool_;
+    fiber_cell* actor_;
     stack_pool::stack stack_;
     std::function<void()> body_;
     boost::context::fiber continuation_;   // the body, while it is stopped
     boost::context::fiber resumer_;        // the caller of resume(), while the body runs
     exception_state* current_exceptions_;  // of the one thread that uses this fiber
+    fiber** running_;                      // likewise
     exception_state exceptions_;           // of whichever side is not running
     bool cancelled_ = false;
     const void* stopped_at_ = nullptr;  // frame address at the last suspend()

@@ -38,13 +38,13 @@ child_spec child_supervisor(std::string name, supervision config) {
 }
 
 supervisor::supervisor(supervision config) : config_(std::move(config)) {
-    for (child_spec& each : config_.children) children_.push_back({std::move(each), {}});
+    for (child_spec& each : config_.children) add(std::move(each));
 }
 
 void supervisor::on_start(context& self) {
     self.trap_exits(true);
     if (config_.tolerates_exceptions) detail::context_access::tolerate_exceptions(self);
-    for (child_record& each : children_) start_or_report(self, each);
+    for (auto it = children_.begin(); it != children_.end(); ++it) start_or_report(self, it);
 }
 
 // ---- children that end -------------------------------------------------------------------------
@@ -53,15 +53,15 @@ void supervisor::on_message(context& self, const exited& notice) {
     if (notice.actor == stopping_child_ && !notice.asked) {
         self.cancel(stopping_timer_);
         stopping_child_ = {};
-        find(notice.actor)->actor = {};
+        mark_ended(find(notice.actor));
         return stop_next(self);
     }
     const child_iterator child = notice.asked ? children_.end() : find(notice.actor);
     if (child != children_.end()) {
-        child->actor = {};
+        mark_ended(child);
         // The exit of a child that was about to be stopped is not a failure.
-        if (std::ranges::find(stopping_, child->spec.id) != stopping_.end()) return;
-        return when_idle(self, [this, id = child->spec.id, reason = notice.reason](
+        if (child->second.awaits_stop) return;
+        return when_idle(self, [this, id = child->second.spec.id, reason = notice.reason](
                                    context& current) { on_child_exit(current, id, reason); });
     }
     if (notice.asked) return end(self, notice.reason);
@@ -76,11 +76,11 @@ void supervisor::on_message(context& self, const detail::start_failed& notice) {
 
 void supervisor::on_child_exit(context& self, std::string_view id, std::string_view reason) {
     const child_iterator child = find(id);
-    if (child == children_.end() || child->actor.valid()) return;
+    if (child == children_.end() || child->second.actor.valid()) return;
     const bool is_normal = reason == end_reason::normal || reason == end_reason::shutdown;
-    if (child->spec.restart == restart_rule::temporary) {
-        children_.erase(child);
-    } else if (child->spec.restart == restart_rule::permanent || !is_normal) {
+    if (child->second.spec.restart == restart_rule::temporary) {
+        remove(child);
+    } else if (child->second.spec.restart == restart_rule::permanent || !is_normal) {
         if (exceeds_intensity(self.now())) return end(self, std::string(gave_up));
         restart_group(self, child);
     }
@@ -93,42 +93,62 @@ bool supervisor::exceeds_intensity(time_point now) {
 }
 
 void supervisor::restart_group(context& self, child_iterator child) {
-    child->start_again = true;
-    const child_iterator first =
+    restarting_.insert(child->first);
+    const auto first =
         config_.strategy == restart_strategy::rest_for_one ? child : children_.begin();
-    std::vector<std::string> others;
+    std::vector<child_number> others;
     if (config_.strategy != restart_strategy::one_for_one) {
-        for (child_iterator each = first; each != children_.end(); ++each) {
-            if (!each->actor.valid()) continue;
-            each->start_again = true;
-            others.push_back(each->spec.id);
+        for (auto it = first; it != children_.end(); ++it) {
+            if (it->second.actor.valid()) others.push_back(it->first);
         }
+        restarting_.insert(others.begin(), others.end());
         std::ranges::reverse(others);
     }
-    stop(self, std::move(others), [this](context& current) { start_again(current); });
+    stop(self, others, [this](context& current) { start_again(current); });
 }
 
 void supervisor::start_again(context& self) {
-    std::erase_if(children_, [](const child_record& each) {
-        return each.start_again && each.spec.restart == restart_rule::temporary;
-    });
-    for (child_record& each : children_) {
-        if (std::exchange(each.start_again, false)) start_or_report(self, each);
+    for (const child_number number : std::exchange(restarting_, {})) {
+        const auto child = children_.find(number);
+        if (child->second.spec.restart == restart_rule::temporary) {
+            remove(child);
+        } else {
+            start_or_report(self, child);
+        }
     }
+}
+
+// ---- the table of children ---------------------------------------------------------------------
+
+supervisor::child_iterator supervisor::find(std::string_view id) {
+    const auto it = by_id_.lower_bound({std::string(id), 0});
+    return it != by_id_.end() && it->first == id ? children_.find(it->second) : children_.end();
+}
+
+supervisor::child_iterator supervisor::find(actor_id actor) {
+    const auto it = by_actor_.lower_bound({actor, 0});
+    return it != by_actor_.end() && it->first == actor ? children_.find(it->second)
+                                                       : children_.end();
+}
+
+supervisor::child_iterator supervisor::add(child_spec spec) {
+    by_id_.emplace(spec.id, ++last_number_);
+    return children_.emplace(last_number_, child_record{std::move(spec), {}}).first;
+}
+
+void supervisor::remove(child_iterator child) {
+    by_id_.erase({child->second.spec.id, child->first});
+    children_.erase(child);
+}
+
+void supervisor::mark_ended(child_iterator child) {
+    by_actor_.erase({std::exchange(child->second.actor, {}), child->first});
 }
 
 // ---- starting and stopping ---------------------------------------------------------------------
 
-supervisor::child_iterator supervisor::find(std::string_view id) {
-    return std::ranges::find_if(children_,
-                                [&](const child_record& each) { return each.spec.id == id; });
-}
-
-supervisor::child_iterator supervisor::find(actor_id actor) {
-    return std::ranges::find(children_, actor, &child_record::actor);
-}
-
-std::optional<std::string> supervisor::start(context& self, child_record& child) {
+std::optional<std::string> supervisor::start(context& self, child_iterator entry) {
+    child_record& child = entry->second;
     ++child.starts;
     const child_start_guard guard(self);
     try {
@@ -137,35 +157,38 @@ std::optional<std::string> supervisor::start(context& self, child_record& child)
         return std::string("exception: ") + error.what();
     }
     if (!child.actor.valid()) return std::string(end_reason::no_actor);
+    by_actor_.emplace(child.actor, entry->first);
     self.link(child.actor);
     return std::nullopt;
 }
 
 /// A failed start counts as an exit. It is reported by message, so that a child that never starts
 /// cannot cause an endless loop.
-void supervisor::start_or_report(context& self, child_record& child) {
+void supervisor::start_or_report(context& self, child_iterator child) {
     if (const auto reason = start(self, child)) {
-        self.send(self.self(), detail::start_failed{child.spec.id, *reason});
+        self.send(self.self(), detail::start_failed{child->second.spec.id, *reason});
     }
 }
 
-void supervisor::stop(context& self, std::vector<std::string> ids, task then) {
-    stopping_.assign(ids.begin(), ids.end());
+void supervisor::stop(context& self, const std::vector<child_number>& numbers, task then) {
+    stopping_.assign(numbers.begin(), numbers.end());
+    for (const child_number each : numbers) children_.at(each).awaits_stop = true;
     after_stop_ = std::move(then);
     stop_next(self);
 }
 
 void supervisor::stop_next(context& self) {
     while (!stopping_.empty()) {
-        const child_iterator child = find(stopping_.front());
+        child_record& child = children_.at(stopping_.front());
         stopping_.pop_front();
-        if (child == children_.end() || !child->actor.valid()) continue;
-        stopping_child_ = child->actor;
-        const duration time = child->spec.shutdown;
-        self.stop_actor(child->actor, time > duration{0} ? end_reason::shutdown : end_reason::kill);
+        child.awaits_stop = false;
+        if (!child.actor.valid()) continue;
+        stopping_child_ = child.actor;
+        const duration time = child.spec.shutdown;
+        self.stop_actor(child.actor, time > duration{0} ? end_reason::shutdown : end_reason::kill);
         stopping_timer_ = {};
         if (time > duration{0} && time != duration::max()) {
-            stopping_timer_ = self.send_after(time, detail::shutdown_late{child->actor});
+            stopping_timer_ = self.send_after(time, detail::shutdown_late{child.actor});
         }
         return;
     }
@@ -183,10 +206,9 @@ void supervisor::end(context& self, std::string reason) {
     exit_reason_ = std::move(reason);
     waiting_.clear();
     stopping_.clear();
-    for (const child_record& each : children_) {
-        if (each.actor.valid() && each.actor != stopping_child_) {
-            stopping_.push_front(each.spec.id);
-        }
+    for (auto& [number, each] : children_) {
+        each.awaits_stop = each.actor.valid() && each.actor != stopping_child_;
+        if (each.awaits_stop) stopping_.push_front(number);
     }
     if (!stopping_child_.valid()) stop_next(self);
 }
@@ -212,20 +234,19 @@ void supervisor::run_waiting(context& self) {
 
 void supervisor::on_message(context& self, const which_children&) {
     child_list answer;
-    for (const child_record& each : children_) {
+    for (const auto& [number, each] : children_) {
         answer.all.push_back({each.spec.id, each.actor, each.starts});
     }
     self.reply(self.caller(), answer);
 }
 
-void supervisor::start_and_reply(context& self, const caller& recipient, std::string_view id) {
-    const child_iterator child = find(id);
-    if (const auto reason = start(self, *child)) {
-        self.reply(recipient, child_refused{child->spec.id, *reason});
-        if (child->starts == 1) children_.erase(child);
+void supervisor::start_and_reply(context& self, const caller& recipient, child_iterator child) {
+    if (const auto reason = start(self, child)) {
+        self.reply(recipient, child_refused{child->second.spec.id, *reason});
+        if (child->second.starts == 1) remove(child);
         return;
     }
-    self.reply(recipient, child_started{child->spec.id, child->actor});
+    self.reply(recipient, child_started{child->second.spec.id, child->second.actor});
 }
 
 void supervisor::on_message(context& self, const start_child& request) {
@@ -239,8 +260,7 @@ void supervisor::on_message(context& self, const start_child& request) {
         if (config_.make_child) spec = config_.make_child(request);
         if (!spec) return refuse("no such kind");
         spec->id = request.id;
-        children_.push_back({std::move(*spec), {}});
-        start_and_reply(current, recipient, request.id);
+        start_and_reply(current, recipient, add(std::move(*spec)));
     });
 }
 
@@ -250,9 +270,9 @@ void supervisor::on_message(context& self, const restart_child& request) {
         if (child == children_.end()) {
             return current.reply(recipient, child_refused{request.id, "no such child"});
         }
-        if (child->actor.valid())
+        if (child->second.actor.valid())
             return current.reply(recipient, child_refused{request.id, "it runs"});
-        start_and_reply(current, recipient, request.id);
+        start_and_reply(current, recipient, child);
     });
 }
 
@@ -262,9 +282,9 @@ void supervisor::on_message(context& self, const terminate_child& request) {
         if (child == children_.end()) {
             return outer.reply(recipient, child_refused{request.id, "no such child"});
         }
-        stop(outer, {request.id}, [this, request, recipient](context& current) {
+        stop(outer, {child->first}, [this, request, recipient](context& current) {
             const child_iterator slot = find(request.id);
-            if (slot->spec.restart == restart_rule::temporary) children_.erase(slot);
+            if (slot->second.spec.restart == restart_rule::temporary) remove(slot);
             current.reply(recipient, child_stopped{request.id});
         });
     });
@@ -276,9 +296,9 @@ void supervisor::on_message(context& self, const delete_child& request) {
         if (child == children_.end()) {
             return current.reply(recipient, child_refused{request.id, "no such child"});
         }
-        if (child->actor.valid())
+        if (child->second.actor.valid())
             return current.reply(recipient, child_refused{request.id, "it runs"});
-        children_.erase(child);
+        remove(child);
         current.reply(recipient, child_stopped{request.id});
     });
 }

@@ -76,7 +76,7 @@ TEST(verdict, of_bounds_is_inconclusive) {
         for (;;) self.send(self.self(), tick{});
     };
     EXPECT_EQ(verdict_of(go_application(flood).bounds(bounds)),
-              "inconclusive: bounds: mailbox bound");
+              "inconclusive: bounds: pending_max");
 }
 
 TEST(verdict, an_exception_anywhere_in_user_code_is_a_violation) {

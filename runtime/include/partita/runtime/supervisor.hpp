@@ -5,7 +5,9 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -182,34 +184,44 @@ class supervisor {
         child_spec spec;
         actor_id actor;  // invalid if not running
         std::uint64_t starts = 0;
-        bool start_again = false;  // after pending stops complete
+        bool awaits_stop = false;  // it is in stopping_
     };
-    using child_iterator = std::vector<child_record>::iterator;
+    /// Counts the children in the order in which they were added.
+    using child_number = std::uint64_t;
+    using child_iterator = std::map<child_number, child_record>::iterator;
 
     using task = std::function<void(context&)>;
 
     [[nodiscard]] child_iterator find(std::string_view id);
     [[nodiscard]] child_iterator find(actor_id);
+    child_iterator add(child_spec);
+    /// Requires: it does not run.
+    void remove(child_iterator);
+    void mark_ended(child_iterator);
     /// Returns the reason on failure.
-    std::optional<std::string> start(context&, child_record&);
-    void start_or_report(context&, child_record&);
-    void start_and_reply(context&, const caller&, std::string_view id);
+    std::optional<std::string> start(context&, child_iterator);
+    void start_or_report(context&, child_iterator);
+    void start_and_reply(context&, const caller&, child_iterator);
     void on_child_exit(context&, std::string_view id, std::string_view reason);
     [[nodiscard]] bool exceeds_intensity(time_point now);
     void restart_group(context&, child_iterator);
     void start_again(context&);
     void end(context&, std::string reason);
     /// Stops the children in order, then runs `then`.
-    void stop(context&, std::vector<std::string> ids, task then);
+    void stop(context&, const std::vector<child_number>&, task then);
     void stop_next(context&);
     /// Runs the task as soon as no child is being stopped.
     void when_idle(context&, task);
     void run_waiting(context&);
 
     supervision config_;
-    std::vector<child_record> children_;  // in the order of their start
+    std::map<child_number, child_record> children_;
+    std::set<std::pair<std::string, child_number>> by_id_;
+    std::set<std::pair<actor_id, child_number>> by_actor_;  // those that run
+    std::set<child_number> restarting_;                     // after pending stops complete
+    child_number last_number_ = 0;
     std::deque<time_point> restarts_;
-    std::deque<std::string> stopping_;
+    std::deque<child_number> stopping_;
     actor_id stopping_child_;  // valid while it waits
     timer_id stopping_timer_;
     task after_stop_;

@@ -43,7 +43,7 @@ struct world_options {
     link_model link;  ///< connection capacity
     /// The trial ends with "step bound" after handling this many queued events.
     std::uint64_t events_max = 1'000'000;
-    std::size_t pending_max = 1'000'000;  ///< queued messages and timers ("mailbox bound")
+    std::size_t pending_max = 1'000'000;  ///< queued messages and timers
     node_options node;                    ///< of every node; with the declared channels
     /// Creates each node's overlay. If empty, nodes start as a connected full mesh. With a
     /// membership protocol, a node starts alone with its contacts; a contact without an id uses the
