@@ -42,7 +42,8 @@ foreach(source IN LISTS programs)
     partita_add_benchmark_program(${source} STRICT LINK partita::runtime)
 endforeach()
 
-# The program of tools/bench growth.
+# The programs of tools/bench growth.
+partita_add_benchmark_program(growth/structure_growth.cpp STRICT LINK partita::applications)
 partita_add_benchmark_program(growth/overlay_growth.cpp STRICT LINK partita::studies)
 
 # tools/bench bugs builds its subjects itself. These targets give tools/lint their flags.

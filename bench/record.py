@@ -77,6 +77,7 @@ BENCHMARKS = {
     "suites": Benchmark("suites"),
     "crash-test": Benchmark("crash-test"),
     "histories": Benchmark("histories"),
+    "growth": Benchmark("growth"),
     "processes": median_of_three("processes", "deliveries|without_simulator|null_calls"),
     "search": median_of_three("search", "two_phase_(dynamic|static|orders.*:4)|three_phase_dyn"),
     "sim": median_of_three("sim --peer", "^(floor_)?(handlers|fibers)/|(s|t)_all_to_all.*:64|"

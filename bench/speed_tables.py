@@ -2,7 +2,8 @@
 
 from collections.abc import Iterator
 
-from stored_results import Row, figures_of, marked, rounded
+from growth.structures import has_missed
+from stored_results import Row, figures_of, file_of, marked, rounded
 
 
 def against(own: float, *others: float | None, is_rate: bool = False) -> Row:
@@ -142,3 +143,13 @@ def commits() -> Iterator[Row]:
             yield [writers, size,
                    *against(*(rate_of("storage", f"commits<{it}>/writers:{writers}/bytes:{size}")
                               for it in ("node_log", "sqlite_table", "bare_append")), is_rate=True)]
+
+
+def growth() -> Iterator[Row]:
+    """Has no rows until the benchmark is recorded."""
+    yield ["", "size", "s", "s at ten times the size", "MiB there", "factor"]
+    for name, row in figures_of("growth").items() if file_of("growth").exists() else ():
+        cells = ["", "", "", row["problem"]] if "problem" in row else map(
+            rounded, [*row["seconds"], row["mebibytes"][1], row["factor"]])
+        *costs, factor = cells
+        yield [name, row["size"], *costs, marked(factor, has_missed(row, is_quick=False))]

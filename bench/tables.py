@@ -21,7 +21,8 @@ TABLES: dict[str, Callable[[], Iterator[Row]]] = {
         speed_tables.suite_trials, speed_tables.crash_states, speed_tables.histories,
         speed_tables.exhaustive_searches, speed_tables.messages, speed_tables.actor_memory,
         speed_tables.sockets, speed_tables.commits, search_tables.changes, speed_tables.waits,
-        speed_tables.sizes, speed_tables.jobs, search_tables.live_bugs, speed_tables.build_times)}
+        speed_tables.sizes, speed_tables.jobs, search_tables.live_bugs, speed_tables.build_times,
+        speed_tables.growth)}
 
 
 def format_table(rows: Iterator[Row]) -> str:

@@ -4,32 +4,18 @@
 // measures one size, to isolate its memory use.
 // usage: overlay_growth NODES [OVERLAY [CYCLES]]
 
-#include <sys/resource.h>
-
 #include <cstdio>
 #include <cstdlib>
-#include <ctime>
 #include <string>
 
 #include <partita/studies/overlay_study.hpp>
 #include <partita/text/number.hpp>
 
+#include "growth/usage.hpp"
+
 namespace {
 
 constexpr partita::duration join_period = std::chrono::seconds(50);
-
-/// Returns the processor time of this process. Wall-clock time would depend on other load.
-double processor_seconds() {
-    std::timespec now{};
-    (void)clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &now);
-    return static_cast<double>(now.tv_sec) + static_cast<double>(now.tv_nsec) / 1e9;
-}
-
-double peak_mebibytes() {
-    rusage usage{};
-    (void)getrusage(RUSAGE_SELF, &usage);
-    return static_cast<double>(usage.ru_maxrss) / 1024;
-}
 
 int report_error(const std::string& message) {
     (void)std::fprintf(stderr, "overlay_growth: %s\n", message.c_str());
@@ -40,6 +26,7 @@ int report_error(const std::string& message) {
 
 int main(int argc, char** argv) {
     using namespace partita;
+    using namespace partita::bench;
     constexpr std::uint64_t nodes_max = 10'000'000;
     constexpr std::size_t cycles_max = 1'000'000;
     if (argc < 2 || argc > 4) return report_error("expected NODES [OVERLAY [CYCLES]]");

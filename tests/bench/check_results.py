@@ -6,6 +6,7 @@ import pathlib
 import subprocess
 import sys
 import unittest
+from unittest import mock
 
 from case import PARTITA, ROOT, Case
 
@@ -13,6 +14,7 @@ sys.path[:0] = [str(ROOT / "bench/hunt"), str(ROOT / "bench")]
 import blind_reports  # noqa: E402
 import main as hunt  # noqa: E402
 import search_tables  # noqa: E402
+import speed_tables  # noqa: E402
 import tables  # noqa: E402
 from stored_results import rounded, stored  # noqa: E402
 
@@ -27,6 +29,14 @@ class Stored(unittest.TestCase):
         page = "before\n<!-- table hunt -->\n| old |\n| 1 |\n\nafter | this\n"
         table = tables.format_table(search_tables.hunt())
         self.assertEqual(tables.with_tables(page), page.replace("| old |\n| 1 |\n", table))
+
+    def test_the_table_of_growth_marks_a_large_factor_and_a_failed_trial(self):
+        row = {"size": 100, "seconds": [0.1, 1.6], "mebibytes": [9, 20], "factor": 16}
+        figures = {"a": row | {"factor": 15}, "b": row, "c": {"size": 5, "problem": "stopped"}}
+        with mock.patch.multiple(speed_tables, figures_of=lambda _: figures,
+                                 file_of=lambda _: ROOT):
+            self.assertEqual([it[-1] for it in speed_tables.growth()],
+                             ["factor", "15", "**16**", "**stopped**"])
 
     def test_a_figure_has_two_or_three_digits(self):
         self.assertEqual([rounded(it) for it in (0.0294, 1.26, 99.7, 123.4, 1_712_345)],
