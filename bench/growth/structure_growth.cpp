@@ -65,7 +65,7 @@ std::vector<row> all_rows() {
          .beginning = "app growth nodes=SIZE",
          .repeated = "nNUMBER causal 1",
          .ending = arrival},
-        {"published messages", 10'000,
+        {"published messages", 2'000,
          "app growth nodes=5\nn2 subscribers 1\nwait 1s\nn1 publish SIZE" + arrival},
         {"subscribers", 10'000, app + "n2 subscribers SIZE\nwait 1s\nn1 publish 1" + arrival},
         {"subscribers that end", 2'000, app + "n1 visitors SIZE"},

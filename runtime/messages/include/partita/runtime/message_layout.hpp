@@ -160,6 +160,7 @@ void describe_container(layout_builder& out) {
 
 template <typename T>
 void describe_layout(layout_builder& out) {
+    // NOLINTNEXTLINE(bugprone-branch-clone): the last branch has encodings derived from ours
     if constexpr (!has_standard_wire<T> || !std::is_default_constructible_v<T>) {
         out.set_opaque(&skip_value<T>);
     } else if constexpr (described<T>) {
