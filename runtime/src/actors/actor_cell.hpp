@@ -44,7 +44,8 @@ class actor_cell {
     std::uint64_t name_digest = 0;  // of the address by name; 0 = none
     bool alive = true;
     bool has_subscribed = false;
-    bool is_answer = false;  // the current message is a reply
+    bool is_answer = false;        // the current message is a reply
+    std::uint32_t exit_index = 0;  // see live_node::exit_reason_of
     // Origin of the current message.
     actor_id sender;
     partita::caller caller;
@@ -88,12 +89,10 @@ class fiber_cell final : public actor_cell {
     }
 
     [[nodiscard]] fiber_cell* as_fiber() override { return this; }
-    /// Whether the caller is running on this actor's fiber.
-    [[nodiscard]] bool runs_here() const { return fiber_ && fiber_->runs_here(); }
 
     [[nodiscard]] std::uint64_t mailbox_bytes() const { return mailbox_ ? mailbox_->bytes() : 0; }
 
-    // The following five require runs_here().
+    // The following five must be called on this actor's fiber.
 
     /// Waits for room, and sends. At the deadline, the message is lost instead.
     void send(detail::live_node&, actor_id target, envelope_ptr&&, const send_options&,
