@@ -29,6 +29,9 @@ int retire_member(const retire_arguments& args) {
     const retire_answer answer =
         value_or_throw(node->ask<retire_answer>(retire_request{args.name}, retirement_max));
     if (!answer.refused.empty()) throw failure(answer.refused);
+    if (!answer.was_known)
+        complain(args.address + " knows only its neighbours, and cannot check the name " +
+                 answer.name);
     if (args.json) {
         print_json(retire_report{answer.name});
     } else {

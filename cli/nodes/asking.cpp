@@ -183,23 +183,15 @@ overlay_answer apply_switch(node& here, const overlay_request& request) {
 
 // ---- retirement --------------------------------------------------------------------------------
 
-/// Returns why the member cannot be removed through this node; empty if it can.
-std::string retirement_obstacle(node& here, const std::string& name) {
-    const std::string own = here.id().name();
-    if (name == own) return {};
-    if (!here.overlay().knows_all()) {
-        return own + " knows only its neighbours, so it cannot retire another node: give the " +
-               "address of " + name + ", or nothing if it is down, because the overlay forgets it";
-    }
-    if (std::ranges::count(here.members(), node_id(name)) != 0) return {};
-    return own + " has no member '" + name + "': expected one of " +
-           joined_names(here.members(), &node_id::name);
-}
-
 void retire(node& here, const std::string& name, const answer_function& answer) {
-    if (std::string obstacle = retirement_obstacle(here, name); !obstacle.empty())
-        return send_answer(answer, retire_answer{std::move(obstacle), name});
-    here.spawn_fiber("", [name, answer](fiber_context& self) {
+    const bool is_listed = std::ranges::count(here.members(), node_id(name)) != 0;
+    if (!is_listed && here.overlay().knows_all() && node_id(name) != here.id()) {
+        const std::string refusal = here.id().name() + " has no member '" + name +
+                                    "': expected one of " +
+                                    joined_names(here.members(), &node_id::name);
+        return send_answer(answer, retire_answer{refusal, name});
+    }
+    here.spawn_fiber("", [name, answer, is_listed](fiber_context& self) {
         constexpr duration pause = std::chrono::milliseconds(50);
         constexpr int pauses_max = 100;
         const node_id member(name);
@@ -214,7 +206,8 @@ void retire(node& here, const std::string& name, const answer_function& answer) 
             self.sleep(pause);
         } while (!has_left() && ++pauses < pauses_max);
         const std::string refusal = "the overlay of " + self.node().name() + " keeps " + name;
-        send_answer(answer, retire_answer{has_left() ? "" : refusal, name});
+        send_answer(answer, retire_answer{has_left() ? "" : refusal, name,
+                                          is_listed || member == self.node()});
     });
 }
 

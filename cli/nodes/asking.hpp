@@ -37,8 +37,9 @@ PARTITA_MESSAGE(retire_request, name)
 struct retire_answer {
     std::string refused;
     std::string name;
+    bool was_known = false;  ///< a node with a partial view cannot tell if others are members
 };
-PARTITA_MESSAGE(retire_answer, refused, name)
+PARTITA_MESSAGE(retire_answer, refused, name, was_known)
 
 /// Sent by `partita members`. The reply is a cluster_view of the node itself or, with `all_nodes`,
 /// of all nodes it can reach directly or indirectly.

@@ -27,8 +27,8 @@ std::optional<sent_message> sent_message_of(const traced_event& event) {
 }
 
 struct send_record {
-    time_point at;  ///< on the sender's clock
-    event_id id{};  ///< null until it is in the merged trace
+    time_point time;  ///< on the sender's clock
+    event_id id{};    ///< null until it is in the merged trace
 };
 
 /// A send that is this much later than a delivery belongs to another incarnation.
@@ -97,7 +97,7 @@ class incident_merger {
         if (event == nullptr || event->source.node == event->node) return nullptr;
         const auto key = sent_message_of(*event);
         const auto it = key ? sends_.find(*key) : sends_.end();
-        const bool is_recorded = it != sends_.end() && it->second.at - event->at < clock_skew_max;
+        const bool is_recorded = it != sends_.end() && it->second.time - event->at < clock_skew_max;
         return is_recorded ? &it->second.id : nullptr;
     }
 

@@ -9,6 +9,7 @@
 
 #include <cli/recordings/node_tape.hpp>
 #include <cli/report/failure.hpp>
+#include <engine/explaining/timeline.hpp>
 #include <engine/wording/outcome_text.hpp>
 #include <partita/runtime/names.hpp>
 #include <partita/runtime/stack_pool.hpp>
@@ -19,26 +20,30 @@ namespace {
 
 /// A type that another build has sent.
 struct other_build_type : message_type {
-    explicit other_build_type(recorded_type source) : recorded(std::move(source)) {
+    explicit other_build_type(recorded_type source, std::optional<detail::message_layout> parsed)
+        : recorded(std::move(source)), fields(std::move(parsed)) {
         name = recorded.name;
         hash = recorded.hash;
         print = [](std::span<const std::byte> bytes) {
             return std::to_string(bytes.size()) + " bytes of another build";
         };
-        if (!recorded.layout) return;
+        if (!fields) return;
         layout = [](const message_type& self) -> const detail::message_layout& {
-            return static_cast<const other_build_type&>(self).recorded.layout.value();
+            return static_cast<const other_build_type&>(self).fields.value();
         };
     }
     recorded_type recorded;
+    std::optional<detail::message_layout> fields;
 };
 
 /// Traces refer to the result, so it is never freed.
 const message_type* lasting_type(recorded_type type) {
+    auto layout = type.layout ? detail::parse_layout(*type.layout) : std::nullopt;
+    if (type.layout && !layout) refuse_tape();
     const message_type* const own =
-        type.layout ? find_message_type(type.hash, *type.layout) : find_message_type(type.hash);
+        layout ? find_message_type(type.hash, *layout) : find_message_type(type.hash);
     static auto& others = *new std::deque<other_build_type>;
-    return own != nullptr ? own : &others.emplace_back(std::move(type));
+    return own != nullptr ? own : &others.emplace_back(std::move(type), std::move(layout));
 }
 
 /// Finds out how the tape ends. Returns the part to replay: without the input that a cut has hit.
@@ -244,9 +249,11 @@ class node_player final : private port_tape {
         std::uint64_t step = 1;
         if (peek()) {
             if (!is_next(tape_kind::event) || peek()->bytes != event_summary(event)) {
-                diverge(
-                    std::string(to_text(event.kind)) + " " +
-                    (event.message != nullptr ? event.message->text() : std::string(event.text)));
+                constexpr std::size_t content_bytes_max = 200;
+                const std::string content =
+                    event.message != nullptr ? event.message->text() : std::string(event.text);
+                diverge(std::string(to_text(event.kind)) + " " +
+                        clipped(content, content_bytes_max));
                 return {};
             }
             step = take().number;

@@ -100,7 +100,7 @@ bool node_recorder::is_in_node() const {
 /// The type of a client's request is temporary, so its address does not identify it.
 std::uint64_t node_recorder::number_of(const message_type* type) {
     if (type == nullptr) return 0;
-    const auto* const layout = type->layout != nullptr ? &type->layout(*type) : nullptr;
+    const auto* const layout = type->layout != nullptr ? &type->layout(*type).encoding : nullptr;
     for (auto [it, end] = types_.equal_range(type->hash); it != end; ++it) {
         const auto& [entry, number] = it->second;
         if (layout != nullptr ? entry.layout == *layout : !entry.layout) return number;

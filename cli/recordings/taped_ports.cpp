@@ -275,7 +275,6 @@ node_options node_options_of(const recorded_setup& setup, const application& app
                       .absence = setup.absence};
     // As node_thread::run sets them.
     options.delivery.incarnation_assumed = 0;
-    options.delivery.report_to_handlers = true;
     options.delivery.message_bytes_max = setup.message_bytes_max;
     options.outlived_by = [](std::uint64_t) {};
     options.log = [](const std::string&) {};

@@ -56,8 +56,7 @@ PARTITA_MESSAGE(recorded_setup, node, self, incarnation, parallelism, mailbox, u
 struct recorded_type {
     std::string name;
     std::uint64_t hash = 0;
-    std::optional<detail::message_layout> layout;
-    bool operator==(const recorded_type&) const = default;
+    std::optional<std::string> layout;  ///< see message_layout::encoding
 };
 PARTITA_MESSAGE(recorded_type, name, hash, layout)
 

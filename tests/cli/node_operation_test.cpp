@@ -306,13 +306,13 @@ TEST(retire_command, removes_a_stopped_member_or_the_node_itself) {
     n1.expect_log("n2 left");
 }
 
-TEST(retire_command, with_partial_views_retires_only_the_node_itself) {
+TEST(retire_command, with_partial_views_warns_of_a_name_that_it_cannot_check) {
     const test_directory here;
     const service_node n1(here, "n1", "--overlay hyparview");
     const service_node n2(here, "n2", "--overlay hyparview --join " + n1.address);
     n1.expect_log("n2 added as a neighbour");
-    expect_output(call(here, "retire " + n1.address + " n2"), 2, {"knows only its neighbours"});
-    expect_output(call(here, "retire " + n2.address), 0, {"n2 has left"});
+    expect_output(call(here, "retire " + n1.address + " n7"), 0, {"cannot check the name n7"});
+    expect_output(call(here, "retire " + n1.address + " n2"), 0, {"n2 has left"});
     n1.expect_log("n2 removed as a neighbour");
 }
 
