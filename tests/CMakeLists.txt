@@ -103,6 +103,7 @@ set_tests_properties(
     linux.sharing.SharedSetup PROPERTIES ENVIRONMENT_MODIFICATION "")
 
 add_subdirectory(runtime/mistakes)
+add_subdirectory(runtime/traffic)
 add_subdirectory(sim/ext4)
 add_subdirectory(sim/linux/calls)
 add_subdirectory(cli/page)
