@@ -24,8 +24,8 @@ class flow_audit {
     flow_audit(const flow& plan, const std::vector<entry_range>& ranges, const conditions& facts)
         : plan_(plan), ranges_(ranges), facts_(facts), sent_(total(step::sent)) {
         for (const entry_range& each : ranges) {
-            if (each.first.step == step::began) began_ = each.at;
-            if (each.first.step == step::sent) last_sent_ = each.at;
+            if (each.first.step == step::began) began_ = each.time;
+            if (each.first.step == step::sent) last_sent_ = each.time;
         }
         for (const outage& each : facts.outages)
             is_broken_ = is_broken_ || later(each.until, reconnection) >= began_;
@@ -97,7 +97,7 @@ class flow_audit {
         // A causal message is for one incarnation.
         if (plan_.guarantee == guarantee::causal && has_crashed(notice.first.peer.node))
             return true;
-        return notice.at + 1s - std::min(facts_.first_fault, began_) >= queue_limits{}.absence;
+        return notice.time + 1s - std::min(facts_.first_fault, began_) >= queue_limits{}.absence;
     }
 
     /// A sender does not wait indefinitely, and each call has one outcome.
@@ -184,7 +184,7 @@ class flow_audit {
                                               [](const entry_range& it) { return it.first.step; });
         std::map<node_id, std::uint64_t> read;
         for (const entry_range& each : ranges_) {
-            if (each.first.step == step::received && each.at <= finish->at)
+            if (each.first.step == step::received && each.time <= finish->time)
                 read[each.first.peer.node] += each.count;
         }
         for (const node_id each : receivers()) {
@@ -248,7 +248,7 @@ class flow_audit {
     [[nodiscard]] std::uint64_t sent_until(time_point limit) const {
         std::uint64_t sum = 0;
         for (const entry_range& each : ranges_)
-            sum += each.first.step == step::sent && each.at <= limit ? each.count : 0;
+            sum += each.first.step == step::sent && each.time <= limit ? each.count : 0;
         return sum;
     }
     [[nodiscard]] static bool is_notification(const entry_range& range) {

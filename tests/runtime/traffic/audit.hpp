@@ -19,7 +19,7 @@ struct outage {
     time_point until;
 };
 
-/// What the audit must know besides the journal.
+/// What the audit must know in addition to the journal.
 struct conditions {
     std::vector<node_id> nodes;
     time_point now;

@@ -29,7 +29,7 @@ class range_builder {
         entry_range& range = slot->second.range;
         const std::uint32_t successor =
             range.first.number == 0 ? 0 : range.first.number + range.count;
-        if (!is_new && next.number == successor && now - range.at < std::chrono::seconds(1)) {
+        if (!is_new && next.number == successor && now - range.time < std::chrono::seconds(1)) {
             ++range.count;
         } else {
             slot->second = {rows_++, {next, 1, now}};

@@ -71,7 +71,7 @@ PARTITA_MESSAGE(entry, step, sender, peer, number)
 struct entry_range {
     entry first;
     std::uint32_t count = 1;
-    time_point at;  ///< of the first; the others follow within a second
+    time_point time;  ///< of the first; the others follow within a second
 };
 
 /// The ranges of one step, sender and peer are in the order in which they happened.

@@ -41,7 +41,7 @@ Enum word_as(const command& request, std::size_t index, const std::vector<std::s
 
 flow flow_of(method way, const command& request, const settings& parameters) {
     const std::vector<node_id> nodes = nodes_of(parameters);
-    const std::size_t target = request.arguments.size() > 6 ? request.number<std::size_t>(6) : 0;
+    const std::size_t target = request.arguments.size() > 7 ? request.number<std::size_t>(7) : 0;
     return {
         .sender = {},
         .target = nodes[target % nodes.size()],
@@ -69,29 +69,26 @@ std::vector<std::string> affordable(std::vector<std::string> words) {
 command_definition flow_command(method way, const std::string& name,
                                 const std::vector<std::string>& guarantees) {
     const bool has_target = way == method::send || way == method::call;
-    std::vector<std::string> counts{"1", "3", "12", "12", "41", "41", "150", "151"};
+    std::vector<std::string> counts{"1", "3", "12", "41", "150", "151"};
     if (way != method::call) counts.insert(counts.end(), {"601", "2500"});
     if (way == method::send) counts.emplace_back("15000");
     const argument_generator shape =
         made_from(each_of(one_of(guarantees), one_of({"handler", "fiber"}),
                           one_of({"handler", "fiber", "slow"}), one_of(counts),
                           one_of({"0", "100", "100", "1000", "12000", "70000"}),
-                          one_of({"0ms", "0ms", "1ms", "100ms"})),
+                          one_of({"0ms", "0ms", "1ms", "100ms"}),
+                          one_of({"0ms", "5ms", "5ms", "5ms", "300ms", "5s", "20s", "200s"})),
                   affordable);
-    return {.usage = name + " GUARANTEE SENDER READER COUNT BYTES GAP" + (has_target ? " TO" : ""),
-            .about = "starts a flow, with a gap after every ten messages; TO counts nodes from 0",
-            .run =
-                [way](fiber_context& self, const command& request, const settings& parameters) {
-                    start_flow(self, flow_of(way, request, parameters));
-                    self.sleep(5ms);  // so that the faults around this step meet its messages
-                    return response::ok();
-                },
-            .arguments = has_target ? each_of(shape, one_integer(0, 7)) : shape};
-}
-
-response run_idle(fiber_context& self, const command& request) {
-    self.sleep(request.duration(0));
-    return response::ok();
+    return {
+        .usage = name + " GUARANTEE SENDER READER COUNT BYTES GAP WAIT" + (has_target ? " TO" : ""),
+        .about = "starts a flow with a gap after every ten messages, and waits; TO counts from 0",
+        .run =
+            [way](fiber_context& self, const command& request, const settings& parameters) {
+                start_flow(self, flow_of(way, request, parameters));
+                self.sleep(request.duration(6));  // a fault around this step lasts as long
+                return response::ok();
+            },
+        .arguments = has_target ? each_of(shape, one_integer(0, 7)) : shape};
 }
 
 response run_report(fiber_context& self, const command&) {
@@ -171,9 +168,6 @@ application traffic_application() {
                               {"plain", "plain", "plain", "reliable", "causal"}))
         .command(flow_command(method::publish, "publish",
                               {"plain", "plain", "plain", "reliable", "causal"}))
-        .command({.usage = "idle TIME",
-                  .run = run_idle,
-                  .arguments = one_of({"300ms", "2s", "5s", "20s", "20s", "200s"})})
         .command({.usage = "report", .about = "records retransmissions", .run = run_report})
         .commands_most(10)
         .bounds({.events_max = 5'000'000, .command_max = 10min, .settle_max = 5s});

@@ -168,7 +168,7 @@ class Cluster:
         count = pick([1, 12, 41, 150] + [601, 2500] * (reader != "slow" and method != "call"))
         size = min(pick([0, 100, 1000, 12000, 70000]), FLOW_BYTES_MAX // count)
         words = [method, pick(guarantees), pick(["handler", "fiber"]), reader, count, size,
-                 pick(["0ms", "0ms", "5ms"])]
+                 pick(["0ms", "0ms", "5ms"]), "0ms"]
         if method in ("send", "call"):
             words.append(self.chance.randrange(len(self.nodes)))
         return [str(word) for word in words]
