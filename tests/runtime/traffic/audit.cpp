@@ -123,7 +123,8 @@ class flow_audit {
         for (const entry_range& each : ranges_) {
             if (each.first.peer.node != receiver) continue;
             if (each.first.step == step::received) mark(numbers, each);
-            if (each.first.step == step::dropped) drops += each.count;
+            if (each.first.step == step::dropped || each.first.step == step::discarded)
+                drops += each.count;
         }
         std::uint64_t first = sent_until(losses_until(receiver)) + 1;
         if (plan_.guarantee == guarantee::monotonic) first = std::max(first, sent_);
@@ -169,8 +170,9 @@ class flow_audit {
             if (each.first.step == step::transmitted) copies += each.first.number;
         }
         const std::uint64_t needed = (sent_ + probes) * receivers().size();
-        const std::uint64_t repeats = facts_.is_disturbed ? needed : needed / 4;
-        if (copies <= needed + repeats + 2 * total(step::dropped)) return std::nullopt;
+        const std::uint64_t repeats =
+            facts_.is_disturbed ? needed + 2 * total(step::dropped) : needed / 4;
+        if (copies <= needed + repeats) return std::nullopt;
         return fail("needless copies",
                     "they were transmitted " + std::to_string(copies) + " times");
     }

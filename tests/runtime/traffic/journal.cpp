@@ -3,18 +3,25 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <fstream>
 #include <map>
 #include <mutex>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <system_error>
 #include <tuple>
 #include <type_traits>
 
 namespace partita::traffic {
 namespace {
+
+/// The values of trace::reason for the messages that faults drop.
+constexpr std::array<std::string_view, 5> fault_reasons{
+    "omitted", "send omission", "receive omission", "partition", "node crashed"};
 
 /// Merges entries into ranges. It remembers only the latest range of each step, sender and peer.
 class range_builder {
@@ -117,8 +124,11 @@ journal journal_in(const trace& events) {
     for (const auto& each : events.notes<flow>()) result.flows.push_back(each.value);
     for (const auto& each : events.notes<entry>()) add(each.value, each.at);
     for (const traced_event& each : events.events()) {
-        if (each.kind == event_kind::drop)
-            add({step::dropped, each.source, each.destination}, each.at);
+        if (each.kind != event_kind::drop) continue;
+        const bool has_arrived = each.node == each.destination.node &&
+                                 std::ranges::count(fault_reasons, events.reason(each)) == 0;
+        add({has_arrived ? step::discarded : step::dropped, each.source, each.destination},
+            each.at);
     }
     return result;
 }

@@ -55,7 +55,8 @@ enum class step : std::uint8_t {
     answered,
     unanswered,
     transmitted,  ///< the number is how many more times its reliable messages left the node
-    dropped,      ///< by a fault or the runtime, according to the trace
+    dropped,      ///< by a fault or on its way, according to the trace
+    discarded,    ///< by the node of its destination, for example as a duplicate
 };
 
 /// One step of a flow. The steps without a message of their own have the number 0.

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <cstdint>
 #include <iostream>
@@ -27,8 +28,8 @@ using namespace std::chrono_literals;
 
 constexpr std::uint32_t count_max = 1'000'000;
 constexpr std::uint32_t bytes_max = 16 << 20;
-/// More than any window of `limits=drawn`.
-constexpr std::uint64_t small_backlog_bytes = 256 << 10;
+/// A few windows of `limits=drawn`.
+constexpr std::uint64_t small_backlog_bytes = 128 << 10;
 
 // ---- commands ----
 
@@ -116,7 +117,9 @@ conditions conditions_of(const settings& parameters, const trace& events, bool i
             if (each.kind == restart && open.crashed == each.node)
                 open.until = std::min(open.until, each.at);
         }
-        if (each.kind == note || each.kind == invoke || each.kind == respond) continue;
+        // A replay has more kinds of events than a search, and must reach the same verdict.
+        constexpr std::array signs{fault, crash, restart, pause, resume, drop};
+        if (std::ranges::count(signs, each.kind) == 0) continue;
         facts.first_fault = std::min(facts.first_fault, each.at);
         facts.last_fault = each.at;
     }
