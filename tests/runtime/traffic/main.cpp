@@ -140,7 +140,7 @@ void recover(live_trial& trial, const settings& parameters) {
         if (!audit(journal_in(events), conditions_of(parameters, events, is_disturbed))) break;
         seconds = std::min(4 * seconds, wait_seconds_max);
     }
-    for (const node_id each : nodes_of(parameters)) trial.take(each.name() + " report");
+    for (const node_id each : nodes_of(parameters)) trial.take("@" + each.name() + " report");
 }
 
 std::optional<finding> check_subject(const subject& selection, const evidence& trial) {

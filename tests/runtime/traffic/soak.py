@@ -139,7 +139,7 @@ class Cluster:
         if overlay == "client-server":
             overlay += ":server" if node is first else ":client"
         words = [self.program, "node", "--app", "traffic", "--name", node.name,
-                 "--advertise", node.advertised, "--overlay", overlay, "--busy-poll", "0",
+                 "--advertise", node.advertised, "--overlay", overlay, "--busy-poll", "0s",
                  "--threads", str(self.setup.threads), "--data", str(self.folder / node.name),
                  f"journal={self.folder}", "nodes=" + ",".join(it.name for it in self.nodes)]
         if node is not first:
