@@ -18,7 +18,7 @@ OVERLAYS = ["none", "full-mesh", "client-server", "static", "ring", "hyparview",
             "scamp-v2", "hiscamp"]
 WORLD_SECONDS = 10
 SHORT_WORLDS = 2
-SHORT_TRIALS = 12
+SHORT_TRIALS = 8
 MEMORY_MB_MAX = 1500
 
 

@@ -12,6 +12,7 @@ import pathlib
 import random
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import time
@@ -64,7 +65,12 @@ class Node:
 
     def __init__(self, name):
         self.name = name
-        self.process = self.address = self.relay = self.advertised = None
+        self.process = self.relay = self.advertised = None
+        # A socket that does not listen keeps the port from other tests, but not from the node.
+        self.reservation = socket.socket()
+        self.reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        self.reservation.bind(("127.0.0.1", 0))
+        self.address = f"127.0.0.1:{self.reservation.getsockname()[1]}"
         self.is_running = False
         self.connections = set()
 
@@ -75,11 +81,10 @@ class Node:
     async def serve(self, reader, writer):
         ends = [writer]
         try:
-            if self.address:
-                far_reader, far_writer = await asyncio.open_connection(*self.address.split(":"))
-                ends.append(far_writer)
-                self.connections.update(ends)
-                await asyncio.gather(self.copy(reader, far_writer), self.copy(far_reader, writer))
+            far_reader, far_writer = await asyncio.open_connection(*self.reservation.getsockname())
+            ends.append(far_writer)
+            self.connections.update(ends)
+            await asyncio.gather(self.copy(reader, far_writer), self.copy(far_reader, writer))
         except (OSError, asyncio.CancelledError):
             pass
         for end in ends:
@@ -104,10 +109,10 @@ class Node:
             line = await asyncio.to_thread(output.readline)
         if not line:
             raise Failure(f"{self.name} does not start")
-        self.address, self.is_running = line.split()[-1], True
+        self.is_running = True
 
     def kill(self):
-        self.address, self.is_running = None, False  # another process may take the port
+        self.is_running = False
         if self.process:
             self.process.kill()
             self.process.wait()
@@ -139,7 +144,8 @@ class Cluster:
         if overlay == "client-server":
             overlay += ":server" if node is first else ":client"
         words = [self.program, "node", "--app", "traffic", "--name", node.name,
-                 "--advertise", node.advertised, "--overlay", overlay, "--busy-poll", "0s",
+                 "--listen", node.address, "--advertise", node.advertised,
+                 "--overlay", overlay, "--busy-poll", "0s",
                  "--threads", str(self.setup.threads), "--data", str(self.folder / node.name),
                  f"journal={self.folder}", "nodes=" + ",".join(it.name for it in self.nodes)]
         if node is not first:
