@@ -53,6 +53,8 @@ void read_all(std::span<const std::byte> bytes, std::size_t piece) {
             if (!frame) return;
             if (!*frame) break;
             if ((*frame)->kind == frame_kind::type_name) (void)decode_type_name((*frame)->body);
+            (void)decode_turn((*frame)->body);
+            (void)decode_dial_request((*frame)->body);
             delivery_stamp stamp;
             (void)decode((*frame)->extension, stamp);
         }

@@ -37,8 +37,7 @@ class client::inside final : public connection::owner {
         if (!socket) return tl::unexpected(options.address + ": " + socket.error());
         connection_ = std::make_shared<connection>(
             shared_, std::move(*socket), *this, detail::node_identity{options.name, 1, {}, {}},
-            detail::dial_options{.lane = {std::string(detail::guest_lane)},
-                                 .receives_replies = true});
+            detail::dial_options{.lane = {std::string(detail::guest_lane)}});
         connection_->start();
         if (run_until(deadline, [&] { return ready_; })) return {};
         return tl::unexpected(options.address + ": " + (error_.empty() ? "no answer" : error_));

@@ -2,6 +2,7 @@
 
 #include <netinet/tcp.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <array>
 #include <boost/asio/post.hpp>
@@ -9,6 +10,7 @@
 #include <functional>
 #include <utility>
 
+#include <partita/runtime/names.hpp>
 #include <partita/runtime/wire.hpp>
 #include <partita/text/list.hpp>
 
@@ -38,14 +40,54 @@ connection::connection(const connection_environment& shared, socket peer_socket,
                        node_identity self, std::optional<dial_options> dial)
     : shared_(shared),
       socket_(std::move(peer_socket)),
-      owner_(handler),
+      owner_(&handler),
       self_id_(self.node),
       dial_(std::move(dial)),
       handshake_(make_handshake(std::move(self))),
       reader_({.frame_bytes_max = static_cast<std::uint32_t>(shared.options.limits.frame_bytes_max),
                .handshake_only = true}),
-      writer_(dial_ ? dial_->compression : 0, shared.options.limits.frame_bytes_max),
+      writer_(0, shared.options.limits.frame_bytes_max),
       timer_(shared.io) {}
+
+connection::connection(const connection_environment& shared, connection& original)
+    : peer_id(original.peer_id),
+      shared_(shared),
+      socket_(shared.io),
+      self_id_(original.self_id_),
+      dial_(original.dial_),
+      handshake_(original.handshake_),
+      stream_(std::move(original.stream_)),
+      tls_(std::exchange(original.tls_, nullptr)),
+      reader_(std::move(original.reader_)),
+      writer_(std::move(original.writer_)),
+      queue_(std::move(original.queue_)),
+      timer_(shared.io),
+      stage_(stage::open),
+      has_received_(true),
+      was_active_(true) {
+    error_code error;
+    const auto protocol = original.socket_.local_endpoint(error).protocol();
+    const int handle = original.socket_.release(error);
+    socket_.assign(protocol, handle, error);
+    if (!error) return;
+    ::close(handle);
+    stream_ = std::make_unique<plain_stream>(-1);  // the first read fails
+    tls_ = nullptr;
+}
+
+std::shared_ptr<connection> connection::move_to(const connection_environment& home) {
+    stage_ = stage::closed;
+    timer_.cancel();
+    return std::make_shared<connection>(home, *this);
+}
+
+void connection::resume(owner& handler) {
+    owner_ = &handler;
+    plan_heartbeat();
+    flush();
+    read_frames();  // those that arrived with the end of the handshake
+    on_readable();
+}
 
 std::string connection::address_of_peer() const {
     const std::string& address = peer().address;
@@ -68,6 +110,7 @@ void connection::start() {
     socket_.set_option(asio::socket_base::keep_alive(true), ignored);
     const int handle = socket_.native_handle();
     if (shared_.tls) {
+        if (const auto line = shared_.tls->renew(); line && shared_.log) shared_.log(*line);
         auto tls = dial_ ? shared_.tls->dialler(handle) : shared_.tls->acceptor(handle);
         tls_ = tls.get();
         stream_ = std::move(tls);
@@ -142,9 +185,9 @@ void connection::on_handshake_frame(const incoming_frame& frame) {
         reader_.allow_messages();
         peer_id = node_id(peer().node);
         plan_heartbeat();
-        owner_.ready(*this);
+        owner_->ready(*this);
     } else if (!dial_) {
-        owner_.greeted(*this);
+        owner_->greeted(*this);
     }
 }
 
@@ -173,6 +216,7 @@ bool connection::read() {
         const std::span<std::byte> buffer = reader_.free_space(left);
         const io_result input = stream_->read(buffer);
         if (input.status != io_status::moved) {
+            if (input.status != io_status::failed && !write_failure_.empty()) close(write_failure_);
             wait_or_close(input);
             return left != budget;
         }
@@ -187,19 +231,22 @@ bool connection::read() {
         read_frames();
         if (stage_ == stage::closed) return true;
         // A short read has drained a plain socket; save a system call.
-        if (input.bytes < buffer.size() && tls_ == nullptr) {
+        if (input.bytes < buffer.size() && tls_ == nullptr && write_failure_.empty()) {
             wait_readable();
             return true;
         }
     }
-    // Resume after other connections have run.
-    if (!std::exchange(is_read_posted_, true)) {
-        asio::post(shared_.io, [self = shared_from_this()] {
-            self->is_read_posted_ = false;
-            self->on_readable();
-        });
-    }
+    read_soon();
     return true;
+}
+
+/// Reads after other connections have run.
+void connection::read_soon() {
+    if (std::exchange(is_read_posted_, true)) return;
+    asio::post(shared_.io, [self = shared_from_this()] {
+        self->is_read_posted_ = false;
+        self->on_readable();
+    });
 }
 
 void connection::read_frames() {
@@ -214,14 +261,12 @@ void connection::read_frames() {
 
 void connection::on_frame(const incoming_frame& frame) {
     if (stage_ == stage::greeting) return on_handshake_frame(frame);
-    const bool receives_messages = !dial_ || dial_->receives_replies;
     switch (frame.kind) {
         case frame_kind::message:
-            if (!receives_messages) break;
             return on_message(frame);
         case frame_kind::type_name: {
             const auto name = decode_type_name(frame.body);
-            if (!receives_messages || !name) break;
+            if (!name) break;
             last_type_ = nullptr;
             if (announced_types::is_announcement(*name)) {
                 if (!announced_.add(*name, notes.is_client)) break;
@@ -232,12 +277,21 @@ void connection::on_frame(const incoming_frame& frame) {
             add_type_name(*name);
             return;
         }
+        case frame_kind::node_name: {
+            const std::string_view name(reinterpret_cast<const char*>(frame.body.data()),
+                                        frame.body.size());
+            if (!check_name("node", name)) break;
+            if (!notes.is_client) remember_name(name);
+            return;
+        }
         case frame_kind::ping:
             return;  // read() has recorded the activity
         case frame_kind::asking:
         case frame_kind::releasing:
-            if (dial_ || notes.is_client) break;
-            return owner_.requested(*this, frame.kind == frame_kind::asking);
+        case frame_kind::turn:
+        case frame_kind::dial:
+            if (owner_->on_control(*this, frame.kind, frame.body)) return;
+            break;
         case frame_kind::goodbye:
             return close("the peer said goodbye", ending::orderly);
         case frame_kind::refusal:
@@ -277,10 +331,11 @@ void connection::on_message(const incoming_frame& frame) {
     message->partition_key = header.partition_key;
     message->is_reply = header.is_reply;
     message->is_copy = header.is_copy;
-    message->relays = header.hops;
+    message->is_paced = header.is_paced;
+    message->relays = static_cast<decltype(message->relays)>(header.hops);
     message->link_from = peer_id;
     message->link_to = self_id_;
-    owner_.received(*this, std::move(message));
+    owner_->received(*this, std::move(message));
 }
 
 // ---- writing -----------------------------------------------------------------------------------
@@ -288,10 +343,6 @@ void connection::on_message(const incoming_frame& frame) {
 void connection::send_control(frame_kind kind, std::span<const std::byte> body) {
     writer_.control(queue_, kind, body);
     if (stage_ != stage::open) flush();
-}
-
-envelope_ptr connection::send(envelope_ptr message) {
-    return writer_.message(queue_, std::move(message));
 }
 
 void connection::wait_writable() {
@@ -308,18 +359,26 @@ void connection::wait_writable() {
 
 void connection::flush() {
     notes.to_be_flushed = false;
-    if (stage_ == stage::closed || awaits_writable_) return;
-    const bool had_data = !queue_.empty();
-    std::size_t left = shared_.options.limits.turn_bytes;
-    while (!queue_.empty()) {
-        // Yield to other connections; the wait ends at once if the socket is writable.
-        if (left == 0) return wait_writable();
+    if (stage_ == stage::closed || awaits_writable_ || !write_failure_.empty()) return;
+    const std::size_t budget = shared_.options.limits.turn_bytes;
+    std::size_t left = budget;
+    while (!queue_.empty() && left != 0) {
         const io_result output = stream_->write(queue_.gather(left));
-        if (output.status != io_status::moved) return wait_or_close(output);
+        if (output.status == io_status::failed && stage_ == stage::open) {
+            // The peer's last messages may still be unread.
+            write_failure_ = output.failure;
+            return read_soon();
+        }
+        if (output.status != io_status::moved) {
+            wait_or_close(output);
+            break;
+        }
         queue_.consume(output.bytes);
         left -= std::min(left, output.bytes);
     }
-    if (had_data && stage_ == stage::open) owner_.drained(*this);
+    // Yield to other connections; the wait ends at once if the socket is writable.
+    if (left == 0 && !queue_.empty()) wait_writable();
+    if (left != budget && stage_ == stage::open) owner_->drained(*this);
 }
 
 // ---- heartbeats and closing --------------------------------------------------------------------
@@ -352,16 +411,16 @@ void connection::wait_or_close(const io_result& io) {
 }
 
 /// Closing a socket with unread data resets the connection, and the peer loses our last frame.
-/// After a refusal, the socket therefore lingers, so that the peer can close first.
-void connection::close_socket() {
-    constexpr std::size_t lingering_max = 64;
+/// After a refusal or a goodbye, the socket therefore lingers, so that the peer can close first.
+void connection::close_socket(bool after_goodbye) {
+    constexpr std::size_t lingering_max = 64;  // after refusals, which any host can cause
     constexpr duration linger_time{std::chrono::milliseconds(500)};
     stage_ = stage::closed;
     timer_.cancel();
     // With TLS, the peer can distinguish this from a broken connection.
     if (stream_ && !awaits_writable_) (void)stream_->shutdown();
     error_code error;
-    const bool lingers = must_linger_ && shared_.lingering < lingering_max;
+    const bool lingers = after_goodbye || (must_linger_ && shared_.lingering < lingering_max);
     if (lingers) socket_.shutdown(socket::shutdown_send, error);
     if (!lingers || error) return void(socket_.close(error));
     ++shared_.lingering;
@@ -389,16 +448,23 @@ void connection::close(const std::string& reason, ending cause) {
     if (stage_ == stage::closed) return;
     const auto keep_alive = shared_from_this();
     close_socket();
-    owner_.closed(*this, reason, cause);
+    owner_->closed(*this, reason, cause);
 }
 
 void connection::abandon(bool graceful) {
     if (stage_ == stage::closed) return;
-    if (graceful && stage_ == stage::open && !awaits_writable_) {
-        writer_.control(queue_, frame_kind::goodbye, {});
-        (void)stream_->write(queue_.gather(shared_.options.limits.turn_bytes));
+    const bool says_goodbye = graceful && stage_ == stage::open;
+    if (says_goodbye) writer_.control(queue_, frame_kind::goodbye, {});
+    while (says_goodbye && !queue_.empty()) {
+        const io_result output = stream_->write(queue_.gather(shared_.options.limits.turn_bytes));
+        if (output.status != io_status::moved) {
+            awaits_writable_ = true;  // TLS must not shut down during a write
+            break;
+        }
+        queue_.consume(output.bytes);
     }
-    close_socket();
+    // A client does not run its loop afterwards.
+    close_socket(says_goodbye && shared_.gate != nullptr && !notes.is_client);
 }
 
 }  // namespace partita::detail

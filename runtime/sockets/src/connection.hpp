@@ -1,11 +1,12 @@
 #pragma once
 
-#include <atomic>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include <partita/runtime/envelope.hpp>
 #include <partita/runtime/socket_node.hpp>
@@ -27,34 +28,15 @@ struct connection_environment {
     envelope_pool& envelopes;
     const socket_node_options& options;
     const std::optional<tls_context>& tls;
-    gatekeeper* gate = nullptr;         ///< null for a client
+    gatekeeper* gate = nullptr;                     ///< null for a client
+    std::function<void(const std::string&)> log{};  ///< null for a client
     mutable std::size_t lingering = 0;  ///< closed connections waiting for the peer to close
 };
 
 /// The settings of a connection that this side dialled.
 struct dial_options {
     lane_identity lane;
-    std::string expected_node{};  ///< empty: any node
-    int compression = 0;
-    bool receives_replies = false;  ///< true only for a client
-};
-
-/// The order of an accepted connection within its lane. Once a newer connection delivers a message,
-/// messages from older ones are stale. A connection dropped unused has no effect; this resolves
-/// simultaneous dials by two nodes.
-struct lane_turn {
-    std::uint64_t number = 0;  ///< 0: none
-    std::shared_ptr<std::atomic<std::uint64_t>> in_use;
-
-    /// Call for each message. Returns false if a newer connection has taken over.
-    [[nodiscard]] bool take() const {
-        std::uint64_t latest = in_use->load(std::memory_order_acquire);
-        while (latest < number) {
-            if (in_use->compare_exchange_weak(latest, number, std::memory_order_acq_rel))
-                return true;
-        }
-        return latest == number;
-    }
+    node_id expected_node{};  ///< null: any node
 };
 
 /// One TCP connection: handshake, frames in both directions, heartbeat pings and orderly close.
@@ -76,9 +58,11 @@ class connection : public std::enable_shared_from_this<connection> {
         /// The handshake is done; messages may be sent.
         virtual void ready(connection&) = 0;
         virtual void received(connection&, envelope_ptr) = 0;
-        /// The dialling peer requests or releases the connection.
-        virtual void requested(connection&, bool) {}
-        /// The send queue became empty.
+        /// A frame about a lane or link. Returns false if it is malformed or out of place.
+        virtual bool on_control(connection&, frame_kind, std::span<const std::byte>) {
+            return false;
+        }
+        /// The send queue became shorter.
         virtual void drained(connection&) {}
         /// The final callback.
         virtual void closed(connection&, const std::string& reason, ending cause) = 0;
@@ -89,10 +73,21 @@ class connection : public std::enable_shared_from_this<connection> {
     connection(const connection_environment&, socket, owner&, node_identity self,
                std::optional<dial_options> dial);
 
+    /// For move_to().
+    connection(const connection_environment&, connection& original);
+
     /// Begins the handshake.
     void start();
+    /// Returns a connection that continues this one on that thread, once resume() is called there.
+    /// This one counts as closed, and does not notify its owner. Call it in owner::ready().
+    [[nodiscard]] std::shared_ptr<connection> move_to(const connection_environment&);
+    void resume(owner&);
+    /// The zstd level of the payloads that it sends; 0 for none.
+    void set_compression(int level) { writer_.set_compression(level); }
     /// Returns the message unsent if it exceeds socket_limits::frame_bytes_max. Requires: ready.
-    [[nodiscard]] envelope_ptr send(envelope_ptr);
+    [[nodiscard]] envelope_ptr send(envelope_ptr message) {
+        return writer_.message(queue_, std::move(message));
+    }
     /// Queues a frame other than a message. During the handshake, also flushes.
     void send_control(frame_kind, std::span<const std::byte> body = {});
     /// Writes the queued frames. Call once per turn.
@@ -100,7 +95,9 @@ class connection : public std::enable_shared_from_this<connection> {
     /// Reads without waiting for readiness. Returns false if there was no data.
     bool poll();
     [[nodiscard]] bool is_ready() const { return stage_ == stage::open; }
+    [[nodiscard]] bool is_accepted() const { return !dial_; }
     [[nodiscard]] std::size_t queued_bytes() const { return queue_.bytes(); }
+    [[nodiscard]] const send_queue::load& unsent() const { return queue_.unsent(); }
     /// Requires: ready.
     [[nodiscard]] const node_identity& peer() const { return handshake_.peer(); }
     /// Returns the peer's announced address or, for a wildcard, its remote IP address with the
@@ -118,8 +115,6 @@ class connection : public std::enable_shared_from_this<connection> {
     /// State maintained for the owner.
     struct notes {
         std::uint64_t number = 0;
-        channel lane_channel;
-        lane_turn turn;  ///< set once accepted and ready
         bool to_be_flushed = false;
         bool has_greeted = false;  ///< the dialling peer sent its hello
         bool is_client = false;    ///< the peer is not a node; see socket_node_options::serve
@@ -138,6 +133,7 @@ class connection : public std::enable_shared_from_this<connection> {
     void on_handshake_frame(const incoming_frame&);
     void wait_readable();
     void on_readable();
+    void read_soon();
     /// Returns false if there was no data.
     bool read();
     void read_frames();
@@ -147,12 +143,12 @@ class connection : public std::enable_shared_from_this<connection> {
     void wait_or_close(const io_result&);
     void plan_heartbeat();
     void heartbeat();
-    void close_socket();
+    void close_socket(bool after_goodbye = false);
     void discard_input();
 
     const connection_environment& shared_;
     socket socket_;
-    owner& owner_;
+    owner* owner_ = nullptr;  // null until resume()
     node_id self_id_;
     std::optional<dial_options> dial_;
     handshake handshake_;
@@ -171,6 +167,7 @@ class connection : public std::enable_shared_from_this<connection> {
     bool has_received_ = false;      // data has arrived, after any TLS handshake
     bool was_active_ = false;        // data has arrived since the last heartbeat
     unsigned silent_intervals_ = 0;  // in a row
+    std::string write_failure_;      // it closes once the received data is read
     std::uint32_t named_types_ = 0;
     announced_types announced_;
     const message_type* last_type_ = nullptr;

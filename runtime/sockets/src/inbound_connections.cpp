@@ -1,11 +1,13 @@
 #include "inbound_connections.hpp"
 
+#include <partita/runtime/detail/delivery_stamp.hpp>
 #include "node_thread.hpp"
 #include "protocol/type_table.hpp"
 
 namespace partita::detail {
 
 void inbound_connections::accept(connection::socket socket, std::uint64_t number) {
+    if (is_closed_) return;
     auto accepted = std::make_shared<connection>(thread_.environment(), std::move(socket), *this,
                                                  group_.identity(), std::nullopt);
     accepted->notes.number = number;
@@ -27,42 +29,15 @@ void inbound_connections::ready(connection& source) {
     if (!route) return source.close("too many channels that no node declared");
     group_.on_authenticated(source.notes.number);
     ++group_.counters.accepted;
-    ++group_.counters.connections;
     source.notes.is_client = is_client;
-    if (is_client) return;
-    const node_identity& identity = source.peer();
-    source.notes.lane_channel = *route;
-    source.notes.turn = group_.add_inbound_lane({source.peer_id, route->hash, source.lane().index});
-    const peer_spec peer{source.peer_id, identity.node, source.address_of_peer(), identity.tag};
-    if (!thread_.is_first()) {
-        return group_.first_thread().post_to_links(
-            [peer, number = identity.incarnation](outbound_links& links) {
-                links.connect_back(peer, number);
-            });
-    }
-    thread_.outbound().connect_back(peer, identity.incarnation);
-    // Let the overlay react before the peer's first message, which may need a reply.
-    thread_.run_local();
-}
-
-void inbound_connections::received(connection& source, envelope_ptr message) {
-    if (source.notes.is_client) return serve(source, std::move(message));
-    if (!source.notes.turn.take()) return source.close("replaced by a newer connection");
-    if (message->relays == 0 && message->source.node != source.peer_id) {
-        return source.close("a message from another node that was not relayed",
-                            connection::ending::malformed);
-    }
-    const std::uint64_t incarnation = latest_claimed(*message);
-    if (incarnation > group_.incarnation() && incarnation > incarnation_limit())
-        return thread_.drop(*message, "of a life that never was");
-    group_.counters.messages_received.fetch_add(1, std::memory_order_relaxed);
-    message->channel = source.notes.lane_channel;
-    thread_.deliver(source, std::move(message));
+    if (is_client) return void(++group_.counters.connections);
+    thread_.outbound().on_accepted(source, *route);
+    accepted_.erase(source.notes.number);
 }
 
 /// Serves a request on the first thread and replies on the same connection. Disconnects a client
 /// that has too many open requests or does not read.
-void inbound_connections::serve(connection& client, envelope_ptr message) {
+void inbound_connections::received(connection& client, envelope_ptr message) {
     constexpr std::uint32_t requests_max = 1'000;
     if (++client.notes.open_requests > requests_max)
         return client.close("a guest that awaits no answers");
@@ -92,8 +67,10 @@ void inbound_connections::reply(connection& client, const envelope& answer) {
     if (client.queued_bytes() > group_.options.limits.queue_bytes_max / 2)
         return client.close("a guest that does not read its answers");
     if (client.notes.open_requests != 0) --client.notes.open_requests;
-    if (const envelope_ptr unsent = client.send(thread_.environment().envelopes.copy(answer)))
-        return thread_.drop_too_long(*unsent);
+    if (const envelope_ptr unsent = client.send(thread_.environment().envelopes.copy(answer))) {
+        ++group_.counters.messages_shed;
+        return group_.count_loss(too_long, std::string(unsent->type->name) + " to a client", 1);
+    }
     thread_.flush_later(client);
 }
 
@@ -101,8 +78,7 @@ void inbound_connections::closed(connection& source, const std::string& reason,
                                  connection::ending cause) {
     const auto it = accepted_.find(source.notes.number);
     if (it == accepted_.end()) return;
-    const bool is_client = source.notes.is_client;
-    const bool was_ready = is_client || source.notes.turn.number != 0;
+    const bool was_ready = source.notes.is_client;
     if (was_ready) --group_.counters.connections;
     const bool malformed = cause == connection::ending::malformed;
     if (malformed) {
@@ -117,39 +93,12 @@ void inbound_connections::closed(connection& source, const std::string& reason,
         group_.log("a connection" + (was_ready ? " from " + source.peer().node : std::string()) +
                    " ended: " + reason);
     }
-    if (was_ready && !is_client) {
-        group_.remove_inbound_lane(
-            {source.peer_id, source.notes.lane_channel.hash, source.lane().index});
-    }
-    thread_.stop_polling(source);
     accepted_.erase(it);
     group_.on_closed(source.notes.number, was_ready);
 }
 
-void inbound_connections::close_older(node_id peer, std::uint64_t incarnation) {
-    for (const auto& [number, each] : std::map(accepted_)) {
-        const bool is_older = each->is_ready() && !each->notes.is_client && each->peer_id == peer &&
-                              each->peer().incarnation < incarnation;
-        if (is_older) each->close("a later incarnation of the node is connected");
-    }
-}
-
-void inbound_connections::requested(connection& source, bool is_requested) {
-    if (thread_.is_first())
-        return thread_.outbound().set_requested_by(source.peer_id, is_requested);
-    group_.first_thread().post_to_links(
-        [peer = source.peer_id, is_requested](outbound_links& links) {
-            links.set_requested_by(peer, is_requested);
-        });
-}
-
-void inbound_connections::close_from(node_id peer) {
-    for (const auto& [number, each] : std::map(accepted_)) {
-        if (each->peer_id == peer && !each->notes.is_client) each->close("this node disconnected");
-    }
-}
-
 void inbound_connections::abandon_all() {
+    is_closed_ = true;
     for (auto& [number, each] : accepted_) each->abandon(true);
 }
 

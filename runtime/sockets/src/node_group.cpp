@@ -5,8 +5,10 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <utility>
 
 #include <partita/runtime/names.hpp>
+#include <partita/text/quote.hpp>
 
 #include "node_thread.hpp"
 #include "protocol/type_table.hpp"
@@ -43,6 +45,9 @@ node_group::node_group(const socket_node_options& settings, std::optional<tls_co
       seed(settings.seed ? *settings.seed : secure_random<std::uint64_t>()),
       own_incarnation_(settings.incarnation),
       incarnation_(own_incarnation_.number()),
+      // From the clock, so that a number of an earlier process does not occur again.
+      last_turn_(
+          static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch().count())),
       unauthenticated_(unauthenticated_max(settings.limits, 0)) {
     self.id = node_id(settings.name);
     self.name = settings.name;
@@ -60,9 +65,21 @@ void node_group::log(const std::string& line) const {
         const std::lock_guard guard(log_mutex_);
         text = log_gate_.pass(line, now);
     }
-    if (!text) return;
-    if (options.log) return options.log(self.name + ": " + *text);
-    std::fprintf(stderr, "%s: %s\n", self.name.c_str(), text->c_str());
+    if (text) write_log(*text);
+}
+
+void node_group::write_log(const std::string& line) const {
+    if (options.log) return options.log(self.name + ": " + line);
+    std::fprintf(stderr, "%s: %s\n", self.name.c_str(), line.c_str());
+}
+
+void node_group::count_loss(std::string_view reason, const std::string& subject,
+                            std::uint64_t count) {
+    if (losses_.add(reason, subject, count)) first_thread().plan_loss_log();
+}
+
+void node_group::log_losses() {
+    for (const std::string& line : losses_.take_lines()) write_log(escaped(line));
 }
 
 // ---- incarnations ------------------------------------------------------------------------------
@@ -85,10 +102,8 @@ std::optional<refusal> node_group::admit(const node_identity& remote, const lane
         return refusal{refusal_code::unknown_channel, "node " + self.name + " answers no guests"};
     }
     remember_name(remote.node);
-    return incarnations_.admit(remote, incarnation_limit(), [this](node_id peer) {
-        const auto it = peers_.find(peer);
-        return is_dialled_by(peer) || (it != peers_.end() && !it->second.open_lanes.empty());
-    });
+    return incarnations_.admit(remote, incarnation_limit(),
+                               [this](node_id peer) { return connections_.contains(peer); });
 }
 
 void node_group::outlived_by(std::uint64_t incarnation) {
@@ -140,7 +155,19 @@ std::shared_ptr<const node_group::route_table> node_group::routes() const {
 // ---- which peers can be reached ----------------------------------------------------------------
 
 void node_group::notify_node(const peer_change& change) const {
-    first_thread().post_action([this, change](node&) { first_thread().hear(change); });
+    first_thread().post_action([this, change](node&) {
+        first_thread().hear(change);
+        if (change.what != peer_change::kind::down) return;
+        // A new connection may have been reported while this event was queued.
+        if (const auto again = up_event(change.peer.id)) first_thread().hear(*again);
+    });
+}
+
+std::optional<peer_change> node_group::up_event(node_id peer) const {
+    const std::lock_guard guard(mutex_);
+    const auto it = peers_.find(peer);
+    if (it == peers_.end() || !it->second.is_up) return std::nullopt;
+    return peer_change{peer_change::kind::up, it->second.spec, it->second.incarnation, {}};
 }
 
 bool node_group::has_all_lanes(const peer_state& state, std::uint64_t hash) const {
@@ -158,12 +185,13 @@ node_group::peer_state* node_group::state_of(node_id peer, std::uint64_t incarna
     return &state;
 }
 
-void node_group::mark_up(node_id peer, std::uint64_t incarnation) {
+bool node_group::mark_up(const peer_spec& peer, std::uint64_t incarnation) {
     const std::lock_guard guard(mutex_);
-    peer_state* const state = state_of(peer, incarnation);
-    if (state == nullptr) return;
-    state->is_up = true;
+    peer_state* const state = state_of(peer.id, incarnation);
+    if (state == nullptr) return false;
+    state->spec = peer;
     state->down_reason.clear();
+    return std::exchange(state->is_up, true);
 }
 
 std::uint64_t node_group::incarnation_of(node_id peer) const {
@@ -172,35 +200,20 @@ std::uint64_t node_group::incarnation_of(node_id peer) const {
     return it == peers_.end() ? 0 : it->second.incarnation;
 }
 
-/// A channel is up once all its lanes are open, and a peer once all declared channels are up.
+/// A channel is up once all its lanes are open. The peer is usually up already; it is not if this
+/// connection replaces its last one.
 void node_group::lane_opened(const peer_spec& peer, std::uint64_t incarnation, std::uint64_t hash) {
     std::unique_lock guard(mutex_);
     peer_state* const state = state_of(peer.id, incarnation);
     if (state == nullptr) return;
     state->down_reason.clear();
     ++state->open_lanes[hash];
-    const bool was_up = state->is_up;
-    state->is_up = was_up || std::ranges::all_of(channels->declared(), [&](const auto& it) {
-                       return has_all_lanes(*state, channel(it.name).hash);
-                   });
-    if (!state->is_up) return;
-    std::vector<std::uint64_t> new_channels;
-    for (const auto& [each, lanes] : state->open_lanes) {
-        if ((!was_up || each == hash) && has_all_lanes(*state, each)) new_channels.push_back(each);
-    }
+    const bool was_up = std::exchange(state->is_up, true);
+    if (!was_up) state->spec = peer;
+    const bool is_complete = has_all_lanes(*state, hash);
     guard.unlock();
-
-    if (!was_up) {
-        // Each thread must know the peer's identity before the node sends to it.
-        for (const auto& each : threads) {
-            each->post_to_links([peer, incarnation](outbound_links& links) {
-                links.identify(peer, incarnation, outbound_links::origin::own_connection);
-            });
-        }
-        notify_node({peer_change::kind::up, peer, incarnation, {}});
-    }
-    for (const std::uint64_t each : new_channels)
-        notify_node({peer_change::kind::channel_up, peer, each, {}});
+    if (!was_up) notify_node({peer_change::kind::up, peer, incarnation, {}});
+    if (is_complete) notify_node({peer_change::kind::channel_up, peer, hash, {}});
 }
 
 /// A channel that lost only some lanes is slower, not down: their messages wait for reconnection.
@@ -226,7 +239,8 @@ void node_group::unreachable(node_id peer, std::uint64_t incarnation, const std:
     if (peer == node_id{}) return;
     std::unique_lock guard(mutex_);
     peer_state& state = peers_[peer];
-    if (state.incarnation != incarnation || !state.open_lanes.empty() || !state.down_reason.empty())
+    if (state.incarnation != incarnation || connections_.contains(peer) ||
+        !state.down_reason.empty())
         return;
     state.down_reason = reason;
     state.is_up = false;
@@ -291,31 +305,36 @@ void node_group::on_closed(std::uint64_t number, bool was_authenticated) {
     --authenticated_;
 }
 
-lane_turn node_group::add_inbound_lane(const lane_key& lane) {
+// ---- connections with peers --------------------------------------------------------------------
+
+void node_group::add_connection(const connection& source) {
     const std::lock_guard guard(mutex_);
-    accepted_lane& state = accepted_lanes_[lane];
-    ++state.connections;
-    return {++state.last_number, state.in_use};
+    ++counters.connections;
+    connection_count& count = connections_[source.peer_id];
+    ++count.all;
+    if (source.is_accepted()) ++count.accepted;
 }
 
-void node_group::remove_inbound_lane(const lane_key& lane) {
-    const node_id peer = std::get<node_id>(lane);
-    std::unique_lock guard(mutex_);
-    if (--accepted_lanes_[lane].connections == 0) accepted_lanes_.erase(lane);
-    if (is_dialled_by(peer)) return;
-    guard.unlock();
-    first_thread().post_to_links(
-        [peer](outbound_links& links) { links.on_peer_disconnected(peer); });
+bool node_group::remove_connection(const connection& source) {
+    const std::lock_guard guard(mutex_);
+    --counters.connections;
+    connection_count& count = connections_.at(source.peer_id);
+    if (source.is_accepted()) {
+        --count.accepted;
+        --authenticated_;
+    }
+    return --count.all == 0 && connections_.erase(source.peer_id) != 0;
 }
 
-bool node_group::has_inbound_lane(node_id peer) const {
+bool node_group::has_connection(node_id peer) const {
     const std::lock_guard guard(mutex_);
-    return is_dialled_by(peer);
+    return connections_.contains(peer);
 }
 
 bool node_group::is_dialled_by(node_id peer) const {
-    const auto it = accepted_lanes_.lower_bound({peer, 0, 0});
-    return it != accepted_lanes_.end() && std::get<node_id>(it->first) == peer;
+    const std::lock_guard guard(mutex_);
+    const auto it = connections_.find(peer);
+    return it != connections_.end() && it->second.accepted != 0;
 }
 
 }  // namespace partita::detail

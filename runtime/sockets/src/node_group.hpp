@@ -6,7 +6,6 @@
 #include <mutex>
 #include <optional>
 #include <string>
-#include <tuple>
 #include <vector>
 
 #include <partita/runtime/running_node.hpp>
@@ -14,6 +13,7 @@
 
 #include "connection.hpp"
 #include "log_gate.hpp"
+#include "traffic.hpp"
 #include "unauthenticated.hpp"
 
 namespace partita::detail {
@@ -24,9 +24,6 @@ inline peer_change peer_down(node_id peer, std::string reason) {
     return {
         .what = peer_change::kind::down, .peer = {peer, {}, {}, {}}, .reason = std::move(reason)};
 }
-
-/// Peer, channel hash and lane index.
-using lane_key = std::tuple<node_id, std::uint64_t, std::uint32_t>;
 
 /// State shared by the threads of one node. Mutable state is locked or atomic; none of it is on the
 /// message path of a single-threaded node.
@@ -48,6 +45,13 @@ class node_group final : public gatekeeper {
         return {self.name, incarnation_, self.address, self.role};
     }
     void log(const std::string& line) const;
+
+    // ---- lost messages ----
+    /// See node_options::on_loss. The first thread logs them.
+    void count_loss(std::string_view reason, const std::string& subject, std::uint64_t count);
+    /// Logs the losses since the previous call.
+    void log_losses();
+    [[nodiscard]] std::map<std::string, std::uint64_t> losses() const { return losses_.totals(); }
 
     // ---- incarnations ----
     [[nodiscard]] std::uint64_t incarnation() const { return incarnation_; }
@@ -85,8 +89,9 @@ class node_group final : public gatekeeper {
     void requested_again(node_id peer);
     /// The peer's address is unknown.
     void not_found(node_id peer);
-    /// Records the peer's incarnation and marks it up. The caller notifies the node.
-    void mark_up(node_id peer, std::uint64_t incarnation);
+    /// Records the peer's incarnation and marks it up. The caller notifies the node. Returns
+    /// whether it was up before.
+    [[nodiscard]] bool mark_up(const peer_spec&, std::uint64_t incarnation);
     /// Returns 0 if not yet known.
     [[nodiscard]] std::uint64_t incarnation_of(node_id peer) const;
     void forget(node_id peer);
@@ -99,15 +104,21 @@ class node_group final : public gatekeeper {
     void on_greeted(std::uint64_t number);
     void on_authenticated(std::uint64_t number);
     void on_closed(std::uint64_t number, bool was_authenticated);
-    /// Counts a ready connection that a peer dialled, until remove_inbound_lane().
-    [[nodiscard]] lane_turn add_inbound_lane(const lane_key&);
-    void remove_inbound_lane(const lane_key&);
+
+    // ---- connections with peers ----
+    /// Counts a connection whose handshake is done, until remove_connection().
+    void add_connection(const connection&);
+    /// Returns true if it was the last one with its peer.
+    [[nodiscard]] bool remove_connection(const connection&);
+    [[nodiscard]] bool has_connection(node_id peer) const;
     /// Whether a connection dialled by the peer is open.
-    [[nodiscard]] bool has_inbound_lane(node_id peer) const;
+    [[nodiscard]] bool is_dialled_by(node_id peer) const;
+    /// See peer_lane.
+    [[nodiscard]] std::uint64_t next_turn() { return ++last_turn_; }
 
     struct {
         std::atomic<std::uint64_t> connections{0}, accepted{0}, refused{0}, malformed{0},
-            messages_sent{0}, messages_received{0}, messages_shed{0}, queued_bytes{0};
+            messages_shed{0};
     } counters;
 
    private:
@@ -115,21 +126,22 @@ class node_group final : public gatekeeper {
         std::map<std::uint64_t, std::uint32_t> open_lanes;  // by channel; no entry is 0
         std::uint64_t incarnation = 0;
         bool is_up = false;  // as reported to the node
+        peer_spec spec;      // while it is up
         std::string down_reason;
     };
-    struct accepted_lane {
-        std::uint64_t last_number = 0;
-        std::size_t connections = 0;
-        std::shared_ptr<std::atomic<std::uint64_t>> in_use =
-            std::make_shared<std::atomic<std::uint64_t>>(0);
+    struct connection_count {
+        std::size_t all = 0;
+        std::size_t accepted = 0;
     };
+    void write_log(const std::string& line) const;
+    /// Returns the event that reports the peer as up, if it is.
+    [[nodiscard]] std::optional<peer_change> up_event(node_id peer) const;
     void notify_node(const peer_change&) const;
     [[nodiscard]] bool has_all_lanes(const peer_state&, std::uint64_t channel) const;
 
     // These require that mutex_ is held.
     /// Returns the state of this incarnation, or null if a later one is connected.
     peer_state* state_of(node_id peer, std::uint64_t incarnation);
-    [[nodiscard]] bool is_dialled_by(node_id peer) const;
     void evict(std::optional<std::uint64_t> number);
 
     mutable std::mutex mutex_;
@@ -139,12 +151,14 @@ class node_group final : public gatekeeper {
     std::map<std::uint64_t, std::uint32_t> names_;
     std::shared_ptr<const route_table> routes_ = std::make_shared<const route_table>();
     std::map<node_id, peer_state> peers_;
-    std::map<lane_key, accepted_lane> accepted_lanes_;
+    std::map<node_id, connection_count> connections_;  // no entry is 0
+    std::atomic<std::uint64_t> last_turn_;
     std::size_t authenticated_ = 0;
     std::uint64_t last_number_ = 0;
     pending_connections unauthenticated_;
     mutable std::mutex log_mutex_;
     mutable log_gate log_gate_;
+    loss_ledger losses_;
 };
 
 }  // namespace partita::detail

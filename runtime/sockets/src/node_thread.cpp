@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/asio/post.hpp>
 #include <chrono>
+#include <functional>
 #include <utility>
 
 #include <partita/runtime/interposition.hpp>
@@ -19,6 +20,7 @@ constexpr std::size_t local_batch_max = 256;
 constexpr std::size_t timer_batch_max = 100'000;
 /// One poll in this many checks all sockets; the others check only the last active one.
 constexpr unsigned polls_per_round = 16;
+constexpr std::chrono::seconds loss_log_interval{1};
 
 /// Returns the header size of a reliable message. Causal messages need more.
 std::size_t frame_front_bytes() {
@@ -33,6 +35,12 @@ duration since_1970() {
     const auto steady = [] { return std::chrono::steady_clock::now().time_since_epoch(); };
     static const auto boot = std::chrono::system_clock::now().time_since_epoch() - steady();
     return std::chrono::duration_cast<duration>(boot + steady());
+}
+
+/// Whether a window or earlier messages of its receiver bound the number of such messages.
+bool is_bounded_by_sender(const envelope& message) {
+    return message.is_paced || message.is_reply || message.delivery || message.type == nullptr ||
+           message.type->hash == message_type_of<undelivered>.hash;
 }
 
 /// The overlay of every thread but the first: a view of the routes that the first one published.
@@ -67,7 +75,8 @@ node_thread::node_thread(node_group& group, std::uint32_t number)
                    .envelopes = envelopes_,
                    .options = group.options,
                    .tls = group.tls,
-                   .gate = &group},
+                   .gate = &group,
+                   .log = [&group](const std::string& line) { group.log(line); }},
       wake_up_(io_) {}
 
 time_point node_thread::clock() const {
@@ -82,6 +91,7 @@ void node_thread::run(const std::function<void(node&)>& start) {
     options.incarnation = group_.incarnation();
     options.outlived_by = [this](std::uint64_t incarnation) { group_.outlived_by(incarnation); };
     if (!has_custom_clock()) options.log = [this](const std::string& line) { group_.log(line); };
+    options.on_loss = std::bind_front(&node_group::count_loss, &group_);
     options.delivery = group_.options.delivery;
     options.delivery.incarnation_assumed = 0;  // the transport reports incarnations
     options.delivery.report_to_handlers = true;
@@ -113,6 +123,8 @@ void node_thread::run(const std::function<void(node&)>& start) {
     inbound_.abandon_all();
     outbound_.close_all();
     node_->stop();
+    report_lost();
+    while (environment_.lingering != 0) io_.run_one();
     node_.reset();
 }
 
@@ -133,6 +145,7 @@ void node_thread::stop() {
 
 void node_thread::turn() {
     outbound_.free_closed();
+    if (!lost_.empty()) report_lost();
     const bool more = run_local();
     if (routes_changed_) publish_routes();
     const bool had_input = run_inbox();
@@ -140,7 +153,8 @@ void node_thread::turn() {
     if (routes_changed_) publish_routes();
     flush_all();
     // Items that this thread queues for itself, from a timer or a flush, do not wake it.
-    if (more || had_input || !local_.empty() || inbox_filled_.load(std::memory_order_acquire)) {
+    if (more || had_input || !local_.empty() || !lost_.empty() || !to_flush_.empty() ||
+        inbox_filled_.load(std::memory_order_acquire)) {
         io_.poll_one();
     } else {
         wait();
@@ -195,8 +209,9 @@ bool node_thread::run_local() {
 
 void node_thread::flush_all() {
     // Connections added during the flush wait for the next turn.
-    const auto batch = std::exchange(to_flush_, {});
-    for (const std::shared_ptr<connection>& each : batch) each->flush();
+    flush_batch_.swap(to_flush_);
+    for (const std::shared_ptr<connection>& each : flush_batch_) each->flush();
+    flush_batch_.clear();
 }
 
 /// Messages, connections and application requests can change membership. Each sets routes_changed_,
@@ -214,11 +229,6 @@ void node_thread::publish_routes() {
     if (*group_.routes() != *routes) group_.publish(routes);
 }
 
-void node_thread::flush_later(connection& target) {
-    if (std::exchange(target.notes.to_be_flushed, true)) return;
-    to_flush_.push_back(target.shared_from_this());
-}
-
 // ---- work from other threads -------------------------------------------------------------------
 
 void node_thread::put(work_item item) {
@@ -230,17 +240,30 @@ void node_thread::put(work_item item) {
     if (std::this_thread::get_id() != id_.load()) boost::asio::post(io_, [] {});
 }
 
+void node_thread::pass_to(node_thread& home, work_item::kind what, envelope_ptr message) {
+    std::atomic<std::uint64_t>& queued = home.inbox_weight(what);
+    const std::uint64_t before = queued.load(std::memory_order_relaxed);
+    const std::uint64_t weight = weight_of(*message);
+    if (before != 0 && before + weight > group_.options.limits.queue_bytes_max &&
+        !is_bounded_by_sender(*message))
+        return lose(*message, "queue between threads full");
+    queued.fetch_add(weight, std::memory_order_relaxed);
+    home.put({what, detached(std::move(message))});
+}
+
 void node_thread::post_action(std::function<void(running_node&)> action) {
     put({work_item::kind::action, nullptr, std::move(action)});
 }
 
 bool node_thread::run_inbox() {
-    if (!inbox_filled_.exchange(false, std::memory_order_acq_rel)) return false;
+    if (!inbox_filled_.load(std::memory_order_relaxed)) return false;
+    inbox_filled_.exchange(false, std::memory_order_acq_rel);
     {
         const std::lock_guard guard(inbox_mutex_);
         inbox_batch_.swap(inbox_);
     }
     for (work_item& each : inbox_batch_) {
+        const std::uint64_t weight = each.message ? weight_of(*each.message) : 0;
         switch (each.what) {
             case work_item::kind::message:
                 node_->deliver_local(std::move(each.message));
@@ -257,6 +280,7 @@ bool node_thread::run_inbox() {
                 each.action(*node_);
                 break;
         }
+        inbox_weight(each.what).fetch_sub(weight, std::memory_order_relaxed);
     }
     inbox_batch_.clear();
     return true;
@@ -350,7 +374,7 @@ void node_thread::send_on_its_thread(envelope_ptr message) {
     const std::uint32_t thread =
         thread_of_lane(message->channel, lane_for(message->channel, message->partition_key));
     if (thread == number_) return send_now(std::move(message));
-    group_.threads[thread]->put({work_item::kind::send, detached(std::move(message))});
+    pass_to(*group_.threads[thread], work_item::kind::send, std::move(message));
 }
 
 lane_key node_thread::lane_of_message(const envelope& message) const {
@@ -385,32 +409,50 @@ void node_thread::send_held(envelope_ptr message) {
 
 void node_thread::send_now(envelope_ptr message) {
     peer_link* const link = outbound_.link_for(*message);
-    if (link == nullptr) return drop(*message, "not connected");
-    group_.counters.messages_sent.fetch_add(1, std::memory_order_relaxed);
+    if (link == nullptr) return lose(*message, "not connected");
+    counters.messages_sent.add(1);
     const std::uint32_t lane = lane_for(message->channel, message->partition_key);
     link->send(std::move(message), lane);
 }
 
 queue_fill node_thread::fill_of(node_id peer, const channel& route,
                                 std::uint64_t partition_key) const {
-    const peer_link* const link = outbound_.link_to(peer);
     const std::uint32_t lane = lane_for(route, partition_key);
-    if (link == nullptr || thread_of_lane(route, lane) != number_) return {};
-    return link->fill_of(route, lane);
+    if (const node_thread& home = home_of_lane(route, lane); &home != this) {
+        // Any of the messages on their way to that thread may be for this lane.
+        return {home.outgoing_weight_.load(std::memory_order_relaxed) +
+                    home.gauges_.weight_in({peer, route.hash, lane}),
+                group_.options.limits.queue_bytes_max};
+    }
+    const peer_link* const link = outbound_.link_to(peer);
+    return link == nullptr ? queue_fill{} : link->fill_of(route, lane);
 }
 
-void node_thread::drop(const envelope& message, std::string_view reason) {
+void node_thread::lose(const envelope& message, std::string_view reason) {
+    group_.counters.messages_shed.fetch_add(1, std::memory_order_relaxed);
+    node_->lose(message, reason);
+}
+
+void node_thread::report_lost() {
+    for (const auto& [message, reason] : std::exchange(lost_, {})) lose(*message, reason);
+}
+
+void node_thread::drop_obsolete(const envelope& message) {
     group_.counters.messages_shed.fetch_add(1, std::memory_order_relaxed);
     if (group_.options.events == nullptr) return;
     group_.options.events->record({event_kind::drop, now(), group_.self.id, message.destination,
-                                   &message, message.cause, reason});
+                                   &message, message.cause, queue_gate::obsolete});
 }
 
-void node_thread::drop_too_long(const envelope& message) {
-    drop(message, too_long);
-    group_.log("a message is longer than frame_bytes_max: " + std::string(message.type->name) +
-               " to " + message.destination.node.name() + ", " +
-               std::to_string(message.payload.size()) + " bytes");
+void node_thread::plan_loss_log() {
+    boost::asio::post(io_, [this] {
+        loss_timer_.expires_at(next_loss_log_);
+        loss_timer_.async_wait([this](const boost::system::error_code& error) {
+            if (error) return;
+            next_loss_log_ = std::chrono::steady_clock::now() + loss_log_interval;
+            group_.log_losses();
+        });
+    });
 }
 
 std::uint64_t node_thread::next_ordinal(const envelope& message) {
@@ -459,7 +501,15 @@ node_thread& node_thread::home_of(actor_id actor) {
     return *group_.threads[thread < group_.threads.size() ? thread : 0];
 }
 
-void node_thread::deliver(connection& source, envelope_ptr message) {
+void node_thread::receive(connection& source, envelope_ptr message) {
+    if (message->relays == 0 && message->source.node != source.peer_id) {
+        return source.close("a message from another node that was not relayed",
+                            connection::ending::malformed);
+    }
+    const std::uint64_t incarnation = latest_claimed(*message);
+    if (incarnation > group_.incarnation() && incarnation > incarnation_limit())
+        return lose(*message, "of an impossible incarnation");
+    counters.messages_received.add(1);
     if (last_active_.get() != &source) last_active_ = source.shared_from_this();
     if (message->channel == membership_channel) routes_changed_ = true;
     // Broadcast trees run on the first thread, regardless of the destination.
@@ -468,7 +518,7 @@ void node_thread::deliver(connection& source, envelope_ptr message) {
                             : home_of(message->destination);
     if (has_custom_clock()) arrived(*message);
     if (&home == this) return node_->deliver(std::move(message));
-    home.put({work_item::kind::delivery, detached(std::move(message))});
+    pass_to(home, work_item::kind::delivery, std::move(message));
 }
 
 // ---- randomness, tasks -------------------------------------------------------------------------
@@ -479,7 +529,7 @@ std::uint64_t node_thread::seed_of(std::string_view stream) {
 
 void node_thread::post(envelope_ptr message) {
     node_thread& home = home_of(message->destination);
-    if (&home != this) return home.put({work_item::kind::message, detached(std::move(message))});
+    if (&home != this) return pass_to(home, work_item::kind::message, std::move(message));
     // Order it with the timers, as in simulation.
     if (has_custom_clock()) return (void)start_timer(duration{0}, std::move(message));
     local_.push_back(std::move(message));

@@ -3,6 +3,7 @@
 #include <atomic>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <chrono>
 #include <functional>
 #include <map>
 #include <memory>
@@ -10,6 +11,7 @@
 #include <string>
 #include <thread>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include <partita/runtime/stack_pool.hpp>
@@ -38,6 +40,16 @@ class node_thread final : private clock_port,
     void post_to_links(std::function<void(outbound_links&)> action) {
         post_action([this, action = std::move(action)](node&) { action(outbound_); });
     }
+    /// Logs the node's losses, at most once a second.
+    void plan_loss_log();
+    /// Frees the work that was posted too late, which may refer to other threads. Requires: all
+    /// threads have ended.
+    void clear_inbox() { inbox_.clear(); }
+
+    /// This thread's share of socket_node::counters.
+    struct {
+        thread_counter messages_sent, messages_received, queued_bytes;
+    } counters;
 
     // From its connections and lanes:
     [[nodiscard]] boost::asio::io_context& io() { return io_; }
@@ -45,14 +57,27 @@ class node_thread final : private clock_port,
     [[nodiscard]] const connection_environment& environment() const { return environment_; }
     [[nodiscard]] std::uint32_t number() const { return number_; }
     [[nodiscard]] std::uint32_t thread_of_lane(const channel&, std::uint32_t lane) const;
+    [[nodiscard]] node_thread& home_of_lane(const channel& route, std::uint32_t lane) const {
+        return *group_.threads[thread_of_lane(route, lane)];
+    }
+    [[nodiscard]] lane_gauges& gauges() { return gauges_; }
     /// The current time; now() is the time that the node sees.
     [[nodiscard]] time_point clock() const;
     [[nodiscard]] time_point now() const override { return has_custom_clock() ? now_ : clock(); }
-    void flush_later(connection&);
+    void flush_later(connection& target) {
+        if (!std::exchange(target.notes.to_be_flushed, true))
+            to_flush_.push_back(target.shared_from_this());
+    }
     void flush_all();
-    void drop(const envelope&, std::string_view reason);
-    /// See socket_limits::frame_bytes_max.
-    void drop_too_long(const envelope&);
+    /// See running_node::lose, which may send a notification.
+    void lose(const envelope&, std::string_view reason);
+    /// The same at the next turn, for a caller that must not be entered again. `reason` is a
+    /// constant.
+    void lose_later(envelope_ptr message, std::string_view reason) {
+        lost_.emplace_back(std::move(message), reason);
+    }
+    /// For a message that a newer one has replaced.
+    void drop_obsolete(const envelope&);
     void hear(const peer_change&);
     /// Installs new routes from the first thread. Call only between events: an actor may be
     /// iterating over the members.
@@ -60,7 +85,7 @@ class node_thread final : private clock_port,
         routes_ = std::move(routes);
     }
     /// Passes a received message to the thread of its actor.
-    void deliver(connection& source, envelope_ptr);
+    void receive(connection& source, envelope_ptr);
     void stop_polling(const connection& source) {
         if (last_active_.get() == &source) last_active_.reset();
     }
@@ -136,6 +161,12 @@ class node_thread final : private clock_port,
     void arm_wake_up();
     /// Called on any thread.
     void put(work_item);
+    /// Queues the message for another thread, or loses it if that queue is full.
+    void pass_to(node_thread&, work_item::kind, envelope_ptr);
+    [[nodiscard]] std::atomic<std::uint64_t>& inbox_weight(work_item::kind what) {
+        return what == work_item::kind::send ? outgoing_weight_ : incoming_weight_;
+    }
+    void report_lost();
     [[nodiscard]] node_thread& home_of(actor_id);
     [[nodiscard]] std::uint32_t lane_for(const channel&, std::uint64_t partition_key) const;
     [[nodiscard]] lane_key lane_of_message(const envelope&) const;
@@ -161,6 +192,8 @@ class node_thread final : private clock_port,
     std::mutex inbox_mutex_;
     std::vector<work_item> inbox_;
     std::vector<work_item> inbox_batch_;
+    std::atomic<std::uint64_t> outgoing_weight_{0};  // of the inbox's messages for lanes
+    std::atomic<std::uint64_t> incoming_weight_{0};  // and for actors
     std::atomic<bool> inbox_filled_{false};
     std::atomic<bool> stopping_{false};
     std::atomic<std::thread::id> id_{};
@@ -174,9 +207,14 @@ class node_thread final : private clock_port,
 
     std::map<std::tuple<node_id, node_id, std::uint64_t, std::uint64_t>, std::uint64_t> ordinals_;
     std::map<lane_key, held_lane> held_;
+    std::vector<std::pair<envelope_ptr, std::string_view>> lost_;
+    boost::asio::steady_timer loss_timer_{io_};
+    std::chrono::steady_clock::time_point next_loss_log_;
+    lane_gauges gauges_;
     outbound_links outbound_{*this};
     inbound_connections inbound_{*this, group_};
     std::vector<std::shared_ptr<connection>> to_flush_;
+    std::vector<std::shared_ptr<connection>> flush_batch_;
     std::shared_ptr<connection> last_active_;  // delivered the last message
     unsigned polled_ = 0;
     bool last_wait_short_ = false;

@@ -20,10 +20,17 @@ outbound_links::outbound_links(node_thread& thread)
 outbound_links::~outbound_links() = default;
 
 void outbound_links::close_all() {
-    for (const auto& link : links_) link->close();
+    for (auto& link : std::exchange(links_, {})) {
+        link->close();
+        old_links_.push_back(std::move(link));
+    }
+    links_by_id_.clear();
+    for (const auto& link : old_links_) link->abandon_dials();
 }
 
-void outbound_links::free_closed() { old_links_.clear(); }
+void outbound_links::free_closed() {
+    std::erase_if(old_links_, [](const auto& link) { return !link->is_in_handshake(); });
+}
 
 void outbound_links::on_other_threads(const std::function<void(outbound_links&)>& action) {
     for (const auto& each : group_.threads) {
@@ -131,41 +138,95 @@ void outbound_links::identify(const peer_spec& peer, std::uint64_t incarnation, 
             [&](const peer_spec& it) { return it.id == node_id{} && it.address == peer.address; });
         if (link == nullptr && source == origin::announcement) make_link(peer, false);
         if (link == nullptr || peer.id == node_id{}) return;
-        link->set_identity(peer, incarnation);
+        link->set_identity(peer, 0);
         links_by_id_[peer.id] = link;
     }
     const bool is_restart = link->incarnation() != 0 && link->incarnation() < incarnation;
     if (source == origin::announcement && incarnation != 0 && is_dialable(peer.address)) {
         link->on_announced_address(peer.address, is_restart);
     }
-    // Connections to the previous incarnation may still look open.
-    if (is_restart) {
-        link->set_identity(link->spec(), incarnation);
-        link->reconnect("the peer was restarted");
-        thread_.inbound().close_older(peer.id, incarnation);
-    }
     if (link->incarnation() == 0 && incarnation != 0) link->try_again();  // the peer is up now
+    link->set_identity(link->spec(), incarnation);
+    // Connections to the previous incarnation may still look open.
+    if (is_restart) link->reconnect(incarnation, "the peer was restarted");
     if (link->spec().address.empty() && is_dialable(peer.address)) link->move_to(peer.address);
 }
 
-void outbound_links::connect_back(const peer_spec& peer, std::uint64_t incarnation) {
-    group_.mark_up(peer.id, incarnation);
-    on_other_threads(
-        [peer, incarnation](outbound_links& links) { links.identify(peer, incarnation); });
-    identify(peer, incarnation);
-    // Messages to the peer wait until the outgoing connections are open.
+void outbound_links::on_accepted(connection& source, const channel& route) {
+    const node_identity& identity = source.peer();
+    hand_over(source, route,
+              {source.peer_id, identity.node, source.address_of_peer(), identity.tag},
+              origin::announcement);
+}
+
+void outbound_links::on_dialled(peer_link& link, connection& source, const channel& route) {
+    const peer_spec peer{source.peer_id, source.peer().node, link.spec().address,
+                         source.peer().tag};
+    peer_link* const other = link_to(peer.id);
+    const bool is_contact = other == nullptr && thread_.is_first();
+    if (!link.is_closed() && (other == nullptr || other == &link)) {
+        link.set_identity(peer, 0);
+        links_by_id_[peer.id] = &link;
+    } else if (!link.is_closed()) {
+        // A node that has a link answered at another address, perhaps its only reachable one. That
+        // link gets the connections of this one, on which the peer may already be sending.
+        if (link.is_requested()) other->set_requested(true);
+        thread_.local().contact_known(peer.address, peer.id);
+        if (!other->is_connected() && other->spec().address != peer.address)
+            other->found_at(peer.address);
+        retire(link);
+    }
+    hand_over(source, route, peer, is_contact ? origin::contact : origin::own_connection);
+}
+
+/// The way leads over the first thread, so that the overlay and all threads know the peer before
+/// its first message, which may need a reply.
+void outbound_links::hand_over(connection& source, const channel& route, const peer_spec& peer,
+                               origin kind) {
+    node_thread& home = thread_.home_of_lane(route, source.lane().index);
+    group_.add_connection(source);
+    const std::shared_ptr<connection> moved = source.move_to(home.environment());
+    group_.first_thread().post_to_links([&home, moved, route, peer, kind](outbound_links& first) {
+        first.on_connected(peer, moved->peer().incarnation, kind);
+        home.post_to_links([moved, route](outbound_links& links) { links.attach(moved, route); });
+    });
+}
+
+void outbound_links::on_connected(const peer_spec& peer, std::uint64_t incarnation, origin kind) {
+    const auto is_contact = [&](const peer_spec& it) {
+        return it.id == node_id{} && it.address == peer.address;
+    };
+    if (kind != origin::announcement && !link_to(peer.id) && !find_link(is_contact))
+        return;  // this node has disconnected since it dialled
+    const bool was_up = group_.mark_up(peer, incarnation);
+    on_other_threads([=](outbound_links& links) { links.identify(peer, incarnation, kind); });
+    identify(peer, incarnation, kind);
+    // Messages on other lanes wait until those are connected.
     thread_.hear({peer_change::kind::up, peer, incarnation, {}});
+    if (was_up && kind == origin::contact) thread_.local().contact_known(peer.address, peer.id);
+}
+
+void outbound_links::attach(const std::shared_ptr<connection>& moved, const channel& route) {
+    if (peer_link* const link = link_to(moved->peer_id)) return link->offer(moved, route);
+    moved->abandon(true);
+    (void)group_.remove_connection(*moved);
 }
 
 void outbound_links::adopt_incarnation() {
     thread_.local().live_on(group_.incarnation());
-    for (const auto& each : links_) each->reconnect("this node has a new incarnation");
+    for (const auto& each : links_) {
+        each->abandon_dials();
+        each->reconnect(UINT64_MAX, "this node has a new incarnation");
+    }
 }
 
-void outbound_links::on_peer_disconnected(node_id peer) {
+void outbound_links::on_peer_disconnected(node_id peer, bool was_chosen) {
+    if (group_.has_connection(peer)) return;
     released_by_.erase(peer);
     const peer_link* const link = link_to(peer);
-    if (link != nullptr && !link->is_requested()) close_link(peer, "it disconnected");
+    if (link == nullptr || link->is_requested()) return;
+    if (was_chosen) return close_link(peer, "it disconnected");
+    mark_idle(peer);  // the peer may have chosen a connection whose handshake is not done here
 }
 
 void outbound_links::close_link(node_id peer, std::string_view reason) {
@@ -179,7 +240,10 @@ void outbound_links::set_requested_by(node_id peer, bool is_requested) {
     if (is_requested) return void(released_by_.erase(peer));
     released_by_.insert(peer);
     const peer_link* const link = link_to(peer);
-    if (link == nullptr || link->is_requested()) return;
+    if (link != nullptr && !link->is_requested()) mark_idle(peer);
+}
+
+void outbound_links::mark_idle(node_id peer) {
     idle_links_.try_emplace(peer, thread_.now());
     plan_sweep();
 }
@@ -203,40 +267,19 @@ void outbound_links::sweep() {
         if (link == nullptr || link->is_requested()) {
             idle_links_.erase(peer);
         } else if (time - last_use >= group_.options.timing.unasked_max &&
-                   (released_by_.contains(peer) || !group_.has_inbound_lane(peer))) {
+                   (released_by_.contains(peer) || !group_.has_connection(peer))) {
             idle_links_.erase(peer);
             close_link(peer, nobody_asks);
         }
     }
 }
 
-bool outbound_links::on_handshake(peer_link& link, const peer_spec& peer,
-                                  std::uint64_t incarnation) {
-    if (link.spec().id == peer.id) {
-        link.set_identity(peer, incarnation);
-        return true;
-    }
-    if (link.spec().id != node_id{}) links_by_id_.erase(link.spec().id);
-    peer_link* const other = link_to(peer.id);
-    if (other == nullptr) {
-        link.set_identity(peer, incarnation);
-        links_by_id_[peer.id] = &link;
-        return true;
-    }
-    // A node that already has a link answered at another address, perhaps its only reachable one.
-    if (link.is_requested()) other->set_requested(true);
-    if (link.spec().id == node_id{}) thread_.local().contact_known(link.spec().address, peer.id);
-    if (!other->is_connected() && other->spec().address != link.spec().address)
-        other->found_at(link.spec().address);
-    retire(link);
-    return false;
-}
-
 void outbound_links::disconnect(node_id, node_id peer) {
-    thread_.inbound().close_from(peer);
+    released_by_.erase(peer);
     peer_link* const link = find_link([&](const peer_spec& it) { return it.id == peer; });
     if (link == nullptr) return;
     retire(*link);
+    link->abandon_dials();
     links_by_id_.erase(peer);
     if (!thread_.is_first()) return;
     group_.forget(peer);

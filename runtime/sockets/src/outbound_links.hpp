@@ -11,7 +11,7 @@ namespace partita::detail {
 
 class peer_link;
 
-/// The outgoing links of one thread. The first thread decides which exist and notifies the others.
+/// The links of one thread to its peers. The first thread decides which exist and notifies the others.
 class outbound_links final : public connection_port {
    public:
     explicit outbound_links(node_thread&);
@@ -28,16 +28,19 @@ class outbound_links final : public connection_port {
     [[nodiscard]] peer_link* link_for(const envelope&);
     /// Returns a random retry delay between `limit` / 2 and `limit`.
     [[nodiscard]] duration jittered(duration limit);
-    /// Records which peer answered on the link. If that peer has another link, closes this one and
-    /// returns false.
-    [[nodiscard]] bool on_handshake(peer_link&, const peer_spec&, std::uint64_t incarnation);
+    /// Both take a connection whose handshake is done, and pass it to its lane.
+    void on_dialled(peer_link&, connection&, const channel&);
+    void on_accepted(connection&, const channel&);
     /// How this node learned of a peer. Only an announcement creates a link or a second address.
-    enum class origin : std::uint8_t { announcement, own_connection };
+    enum class origin : std::uint8_t {
+        announcement,
+        own_connection,
+        contact  ///< an own connection, which has shown what node is at an address
+    };
     /// Associates a link with the peer's name and `incarnation` (0: any).
     void identify(const peer_spec&, std::uint64_t incarnation, origin = origin::announcement);
-    /// Connects back to a peer that dialled this node, while that peer stays connected.
-    void connect_back(const peer_spec&, std::uint64_t incarnation);
-    void on_peer_disconnected(node_id);
+    /// The last connection with the peer has closed. `was_chosen`: see peer_lane.
+    void on_peer_disconnected(node_id, bool was_chosen);
     /// Records whether a connected peer still requests the link.
     void set_requested_by(node_id peer, bool is_requested);
     /// Notifies the overlay, after a delay, that a requested peer has no known address.
@@ -52,12 +55,16 @@ class outbound_links final : public connection_port {
 
    private:
     void on_other_threads(const std::function<void(outbound_links&)>&);
+    void hand_over(connection&, const channel&, const peer_spec&, origin);
+    void on_connected(const peer_spec&, std::uint64_t incarnation, origin);
+    void attach(const std::shared_ptr<connection>&, const channel&);
     void make_link(const peer_spec&, bool is_requested);
     [[nodiscard]] peer_link* find_link(const std::function<bool(const peer_spec&)>& matches) const;
     /// Closes the link. It is freed later, because its code may be running.
     void retire(peer_link&);
     void relocate(const peer_spec&);
     void probe(node_id);
+    void mark_idle(node_id);
     void plan_sweep();
     void sweep();
     void close_link(node_id peer, std::string_view reason);

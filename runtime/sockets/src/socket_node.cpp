@@ -241,6 +241,8 @@ socket_node::~socket_node() {
     for (const auto& each : inside_->group.threads) each->stop();
     for (std::thread& each : inside_->running) each.join();
     inside_->group.storage.reset();  // its writer thread posts to the node threads
+    for (const auto& each : inside_->group.threads) each->clear_inbox();
+    inside_->group.log_losses();
 }
 
 node_id socket_node::id() const { return inside_->group.self.id; }
@@ -292,14 +294,18 @@ void socket_node::stop() {
 
 socket_node::counters socket_node::count() const {
     const auto& source = inside_->group.counters;
-    return {.connections = source.connections,
-            .accepted = source.accepted,
-            .refused = source.refused,
-            .malformed = source.malformed,
-            .messages_sent = source.messages_sent,
-            .messages_received = source.messages_received,
-            .messages_shed = source.messages_shed,
-            .queued_bytes = source.queued_bytes};
+    counters sum{.connections = source.connections,
+                 .accepted = source.accepted,
+                 .refused = source.refused,
+                 .malformed = source.malformed,
+                 .messages_shed = source.messages_shed,
+                 .losses = inside_->group.losses()};
+    for (const auto& each : inside_->group.threads) {
+        sum.messages_sent += each->counters.messages_sent.value();
+        sum.messages_received += each->counters.messages_received.value();
+        sum.queued_bytes += each->counters.queued_bytes.value();
+    }
+    return sum;
 }
 
 }  // namespace partita

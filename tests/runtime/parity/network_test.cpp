@@ -60,7 +60,6 @@ class two_nodes_on_a_bad_network : public ::testing::Test {
         n2_ = node(2, change);
         n2_->run([this](partita::node& here) { here.spawn<receiver>("taker", &received_); });
         connect(*n1_, 2);
-        connect(*n2_, 1);
         ASSERT_TRUE(eventually([this] { return connected(); })) << log_.text();
     }
     [[nodiscard]] bool connected() {
@@ -114,7 +113,7 @@ TEST_F(two_nodes_on_a_bad_network, reliable_messages_survive_repeated_resets) {
     constexpr std::uint64_t last = 400;
     send_numbers(last, 2'000, 2ms, {.reliable = true});
     constexpr std::size_t resets_min = 3;
-    while (sent_ < last || proxy_of_n2.resets() < resets_min) {
+    while (sent_ < last || proxy_of_n1.resets() + proxy_of_n2.resets() < resets_min) {
         proxy_of_n2.reset_all();
         proxy_of_n1.reset_all();
         std::this_thread::sleep_for(40ms);
@@ -128,6 +127,7 @@ TEST_F(two_nodes_on_a_bad_network, plain_messages_may_be_lost_by_resets_but_keep
     constexpr std::uint64_t last = 400;
     send_numbers(last, 2'000, 1ms, {});
     while (sent_ < last) {
+        proxy_of_n1.reset_all();
         proxy_of_n2.reset_all();
         std::this_thread::sleep_for(30ms);
     }
@@ -168,6 +168,7 @@ TEST_F(two_nodes_on_a_bad_network, a_slow_peer_makes_senders_wait_and_loses_noth
     constexpr std::size_t queue = 256 * 1024;
     constexpr std::size_t content = 32 * 1024;
     start([](auto& options) { options.limits.queue_bytes_max = queue; });
+    proxy_of_n1.limit(1'500'000);
     proxy_of_n2.limit(1'500'000);
     constexpr std::uint64_t last = 150;
     send_numbers(last, content, duration{0}, {});

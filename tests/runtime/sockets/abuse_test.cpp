@@ -175,7 +175,7 @@ TEST_F(a_node_on_sockets, does_not_count_a_peer_that_disconnects_before_its_welc
     });
     raw_socket peer(address());
     raw_frames frames(peer);
-    detail::handshake side({.self = {"n7", 1, "", ""}, .cluster = "partita", .secret = ""}, {}, "",
+    detail::handshake side({.self = {"n7", 1, "", ""}, .cluster = "partita", .secret = ""}, {}, {},
                            {});
     frames.send(frame_kind::hello, side.start().body);
     const auto [kind, challenge] = frames.receive().value();

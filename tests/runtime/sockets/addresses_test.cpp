@@ -37,17 +37,22 @@ class nodes_that_listen_everywhere : public ::testing::Test {
     const std::string port = reservation.address("");
 };
 
-TEST_F(nodes_that_listen_everywhere, are_reached_at_their_source_address) {
+TEST_F(nodes_that_listen_everywhere, are_dialled_at_their_source_address) {
     const auto n1 = opened(node_called("n1", log));
     // The announced address resolves to ::1, which has no listener.
-    const auto n2 = on_machine("n2", "127.0.0.1", "[::]", {contact_at(n1->self().address)});
-    EXPECT_TRUE(are_connected(*n1, *n2)) << log.text();
+    auto n2 = on_machine("n2", "127.0.0.1", "[::]", {contact_at(n1->self().address)});
+    ASSERT_TRUE(are_connected(*n1, *n2)) << log.text();
+    n1->run([](node& here) { here.join(contact_named("n2")); });
+    n2.reset();
+    EXPECT_TRUE(eventually([&] { return log.count("n1: no connection to 127.0.0.1" + port) != 0; }))
+        << log.text();
 }
 
 TEST_F(nodes_that_listen_everywhere, are_reached_at_their_discovered_address) {
     const auto n1 = on_machine("n1", "127.0.0.2", "0.0.0.0");
-    // Like all local connections it comes from 127.0.0.1, which has no listener.
-    const auto n2 = on_machine("n2", "127.0.0.3", "0.0.0.0", {contact_at("127.0.0.2" + port)});
+    const auto n2 = on_machine("n2", "127.0.0.3", "0.0.0.0");
+    // All local connections come from 127.0.0.1, which has no listener.
+    n1->connect({n2->id(), "n2", "127.0.0.1" + port, ""});
     ASSERT_TRUE(eventually([&] { return log.count("n1: no connection to") != 0; })) << log.text();
     n1->run([&](node& here) { here.join(contact_at("127.0.0.3" + port)); });
     EXPECT_TRUE(are_connected(*n1, *n2)) << log.text();

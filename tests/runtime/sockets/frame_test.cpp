@@ -77,7 +77,8 @@ rc::Gen<message_header> any_message() {
         rc::gen::set(&message_header::type), rc::gen::set(&message_header::ordinal),
         rc::gen::set(&message_header::correlation), rc::gen::set(&message_header::partition_key),
         rc::gen::set(&message_header::is_reply), rc::gen::set(&message_header::is_copy),
-        rc::gen::set(&message_header::hops), rc::gen::set(&message_header::extension_bytes));
+        rc::gen::set(&message_header::is_paced), rc::gen::set(&message_header::hops),
+        rc::gen::set(&message_header::extension_bytes));
 }
 
 TEST(net_frame, a_header_has_the_documented_layout) {
@@ -189,7 +190,9 @@ TEST(net_frame, each_kind_has_a_size_limit) {
                              bound{frame_kind::proof, 4096}, bound{frame_kind::welcome, 4096},
                              bound{frame_kind::refusal, 4096}, bound{frame_kind::ping, 64},
                              bound{frame_kind::type_name, 264}, bound{frame_kind::message, 1000},
-                             bound{frame_kind::goodbye, 64}, bound{frame_kind::releasing, 64}}) {
+                             bound{frame_kind::goodbye, 64}, bound{frame_kind::releasing, 64},
+                             bound{frame_kind::turn, 64}, bound{frame_kind::dial, 264},
+                             bound{frame_kind::node_name, 264}}) {
         frame_header header{each.bytes_max, each.kind, 0, 0, 0};
         EXPECT_TRUE(decode(encode(header), limits)) << to_text(each.kind);
         ++header.body_bytes;
@@ -215,7 +218,7 @@ TEST(net_frame, unknown_versions_kinds_and_flags_have_distinct_errors) {
     bytes[4] = std::byte{frame_version + 1};
     ASSERT_FALSE(decode(bytes, {}));
     EXPECT_EQ(decode(bytes, {}).error(), frame_error::wrong_version);
-    for (const int kind : {0, 13, 255}) {
+    for (const int kind : {0, 16, 255}) {
         bytes = encode(frame_header{0, static_cast<frame_kind>(kind), 0, 0, 0});
         ASSERT_FALSE(decode(bytes, {})) << kind;
         EXPECT_EQ(decode(bytes, {}).error(), frame_error::unknown_kind);
@@ -244,7 +247,7 @@ TEST(net_frame, every_error_and_kind_has_a_distinct_text) {
     for (int error = 0; error <= static_cast<int>(frame_error::undecodable_compression); ++error) {
         lines.push_back(to_text(static_cast<frame_error>(error)));
     }
-    for (int kind = 1; kind <= 10; ++kind) lines.push_back(to_text(static_cast<frame_kind>(kind)));
+    for (int kind = 1; kind <= 15; ++kind) lines.push_back(to_text(static_cast<frame_kind>(kind)));
     std::sort(lines.begin(), lines.end());
     EXPECT_EQ(std::adjacent_find(lines.begin(), lines.end()), lines.end());
     EXPECT_FALSE(lines.front().empty());
@@ -278,15 +281,16 @@ TEST(net_message_header, has_its_extension_within_the_body) {
               frame_error::extension_past_body);
 }
 
-TEST(net_message_header, accepts_only_two_flags) {
+TEST(net_message_header, accepts_only_three_flags) {
     for (unsigned flags = 0; flags < 256; ++flags) {
         auto bytes = encode(message_header{});
         bytes[64] = static_cast<std::byte>(flags);
         const auto header = decode_message_header(bytes, message_header_bytes);
-        ASSERT_EQ(header.has_value(), flags < 4);
+        ASSERT_EQ(header.has_value(), flags < 8);
         if (header) {
             EXPECT_EQ(header->is_reply, (flags & 1) != 0);
             EXPECT_EQ(header->is_copy, (flags & 2) != 0);
+            EXPECT_EQ(header->is_paced, (flags & 4) != 0);
         } else {
             EXPECT_EQ(header.error(), frame_error::unknown_message_flags);
         }
@@ -304,6 +308,14 @@ TEST(net_message_header, requires_valid_source_and_destination_node_names) {
         bytes[place + 1] = std::byte{1};  // more characters than the length
         EXPECT_FALSE(decode_message_header(bytes, message_header_bytes));
     }
+}
+
+TEST(net_frame, turns_and_dial_requests_round_trip_and_have_a_least_size) {
+    EXPECT_EQ(decode_turn(encode_turn(UINT64_MAX - 1)), UINT64_MAX - 1);
+    EXPECT_EQ(decode_turn(filled(7)), std::nullopt);
+    for (const dial_request request : {dial_request{"", 0}, dial_request{"wide", 63}})
+        EXPECT_EQ(decode_dial_request(encode(request)), request);
+    EXPECT_EQ(decode_dial_request(filled(3)), std::nullopt);
 }
 
 TEST(net_type_name, round_trips) {

@@ -61,7 +61,7 @@ class node_with_guests : public ::testing::Test {
         detail::handshake_options self;
         self.self = {"guest", 1, "", ""};
         self.cluster = "partita";
-        detail::handshake side(self, {std::string(detail::guest_lane), 0, 1}, "", {});
+        detail::handshake side(self, {std::string(detail::guest_lane), 0, 1}, {}, {});
         const detail::handshake_frame hello = side.start();
         frames.send(hello.kind, hello.body);
         return frames.shake_hands(side);

@@ -38,9 +38,9 @@ handshake_options side(const std::string& node, std::uint8_t nonce) {
 
 const lane_identity lane{"gossip", 2, 4};
 
-handshake dialler(const handshake_options& options = side("n1", 1), std::string expected = {},
-                  admission admit = {}) {
-    return {options, lane, std::move(expected), std::move(admit)};
+handshake dialler(const handshake_options& options = side("n1", 1),
+                  const std::string& expected = {}, admission admit = {}) {
+    return {options, lane, partita::node_id(expected), std::move(admit)};
 }
 
 handshake acceptor(const handshake_options& options = side("n2", 2), admission admit = {}) {
@@ -131,7 +131,7 @@ TEST(net_handshake, the_longest_names_fit_into_a_frame) {
     }
     const lane_identity wide{std::string(name_bytes_max, 'f'), 1023, lane_count_max};
     ASSERT_TRUE(check(left.self) && check(wide));
-    handshake from(left, wide, right.self.node, {});
+    handshake from(left, wide, partita::node_id(right.self.node), {});
     handshake to = acceptor(right);
     EXPECT_TRUE(carry(from, to).done());
     EXPECT_EQ(to.lane(), wide);
@@ -464,15 +464,47 @@ TEST(net_handshake, a_failure_is_final) {
 
 TEST(net_handshake, another_version_is_distinguished_from_garbage) {
     auto hello = dialler().start();
-    hello.body[4] = std::byte{2};
+    hello.body[4] = std::byte{1};
     hello.body.resize(20);  // other fields of that version
     handshake to = acceptor();
     const auto end = to.on_frame(hello.kind, hello.body);
     EXPECT_EQ(end.failed->code, refusal_code::wrong_version);
-    EXPECT_THAT(end.failed->text, HasSubstr("version 2"));
+    EXPECT_THAT(end.failed->text, HasSubstr("the dialler speaks version 1"));
     hello.body[0] = std::byte{0};
     handshake other = acceptor();
     EXPECT_EQ(other.on_frame(hello.kind, hello.body).failed->code, refusal_code::malformed);
+}
+
+TEST(net_handshake, with_release_0_6_ends_with_the_upgrade_step_on_both_sides) {
+    const auto bytes_of = [](const std::string& text) {
+        const auto bytes = std::as_bytes(std::span(text));
+        return std::vector(bytes.begin(), bytes.end());
+    };
+    // As that release encodes it: the code, the length in four bytes, and the text.
+    const auto old_refusal = [&](const std::string& text) {
+        return bytes_of(std::string{2, static_cast<char>(text.size()), 0, 0, 0} + text);
+    };
+    const std::string step = "upgrade them and their clients to one release, and start them again";
+    const auto end = acceptor().on_frame(frame_kind::hello, bytes_of({"PTTA\1\0\0\0", 8}));
+    EXPECT_TRUE(end.failed->text.ends_with(step));
+    EXPECT_EQ(end.send->body, old_refusal(end.failed->text));
+
+    handshake from = dialler();
+    auto hello = from.start().body;
+    hello.resize(8);
+    EXPECT_EQ(hello, bytes_of({"PTTA\2\0\0\0", 8}));
+    const auto refused = from.on_frame(frame_kind::refusal, old_refusal("another version"));
+    EXPECT_TRUE(refused.failed->text.ends_with(step));
+}
+
+TEST(net_handshake, reaches_a_node_whose_long_name_the_dialler_does_not_know) {
+    const std::string name = "a name that no test registers";
+    ASSERT_NE(partita::node_id(name).name(), name);
+    handshake from = dialler(side("n1", 1), name);
+    const handshake_step challenge =
+        acceptor(side(name, 2)).on_frame(frame_kind::hello, from.start().body);
+    ASSERT_FALSE(challenge.failed);
+    EXPECT_FALSE(from.on_frame(frame_kind::challenge, challenge.send->body).failed);
 }
 
 TEST(net_handshake, names_that_would_corrupt_a_log_are_refused) {

@@ -185,7 +185,9 @@ TEST_F(socket_nodes, refuse_an_oversized_message_and_deliver_later_ones) {
     EXPECT_EQ(report.tries, 0U);
     EXPECT_EQ(report.reason, "longer than a message may be");
     EXPECT_EQ(n1->count().malformed, 0U) << log.text();
-    EXPECT_EQ(log.count("longer than frame_bytes_max: data_message to n1"), 1U) << log.text();
+    EXPECT_TRUE(eventually([&] {
+        return log.count("(longer than a message may be): data_m") != 0;
+    })) << log.text();
 }
 
 TEST_F(socket_nodes, compress_and_decompress_on_a_compressed_channel) {

@@ -112,13 +112,13 @@ class raw_frames {
             if (step.done) return true;
         }
     }
-    /// Runs the handshake as the dialler of the default lane.
-    bool dial_as(const std::string& name, const std::string& cluster = "partita") {
+    /// Runs the handshake as the dialler of that lane.
+    bool dial_as(const std::string& name, const detail::lane_identity& lane = {}) {
         detail::handshake_options self;
         self.self = {name, 1, "127.0.0.1:1", ""};
-        self.cluster = cluster;
+        self.cluster = "partita";
         self.nonce.fill(7);
-        detail::handshake side(self, {}, "", {});
+        detail::handshake side(self, lane, {}, {});
         const detail::handshake_frame hello = side.start();
         send(hello.kind, hello.body);
         return shake_hands(side);

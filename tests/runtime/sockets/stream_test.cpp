@@ -4,6 +4,7 @@
 
 #include <cstring>
 
+#include <partita/runtime/names.hpp>
 #include <partita/runtime/random_source.hpp>
 #include <partita/runtime/wire.hpp>
 
@@ -239,6 +240,30 @@ TEST(net_stream, refuses_a_frame_that_decompresses_beyond_the_limit) {
     }
     ASSERT_TRUE(error);
     EXPECT_EQ(*error, frame_error::undecodable_compression);
+}
+
+TEST(net_stream, announces_each_long_name_of_a_source_once) {
+    envelope_pool pool;
+    send_queue queue;
+    frame_writer writer(0, 1 << 20);
+    remember_name("chat-node-1");
+    remember_name("chat-node-2");
+    for (const char* source :
+         {"chat-node-1", "n1", "not known here", "chat-node-2", "chat-node-1"}) {
+        envelope_ptr message = enveloped(pool, {}, 1);
+        message->source.node = node_id(source);
+        ASSERT_FALSE(writer.message(queue, std::move(message)));
+    }
+    EXPECT_EQ(queue.unsent().messages, 5U);
+    frame_reader reader({});
+    random_source sizes(1);
+    std::vector<std::string> names;
+    move_all(queue, reader, sizes, [&](const incoming_frame& frame, payload&) {
+        if (frame.kind == frame_kind::node_name)
+            names.emplace_back(reinterpret_cast<const char*>(frame.body.data()), frame.body.size());
+    });
+    EXPECT_EQ(names, (std::vector<std::string>{"chat-node-1", "chat-node-2"}));
+    EXPECT_EQ(queue.unsent().weight, 0U);
 }
 
 }  // namespace stream_test

@@ -220,15 +220,15 @@ TEST_F(socket_nodes_of_several_threads, hold_messages_back_and_send_them_by_thei
         });
     }
     constexpr std::uint64_t connections = 10;  // four for each declared channel, two built in
-    ASSERT_TRUE(eventually([&] { return n2_->count().accepted >= connections; }))
-        << n2_->count().accepted;
+    const auto is_complete = [&] { return n2_->count().connections == connections; };
+    ASSERT_TRUE(eventually(is_complete)) << n2_->count().connections;
     const auto to = readers(received);
     send_numbers(to, 49, wide);
     const std::size_t senders = threads * to.size();
     EXPECT_TRUE(eventually([&] { return received.count() == senders * 50; })) << received.count();
     for (const auto& [sender, numbers] : received.by_sender())
         EXPECT_TRUE(std::is_sorted(numbers.begin(), numbers.end())) << sender;
-    EXPECT_EQ(n2_->count().accepted, connections) << log_.text();
+    EXPECT_TRUE(eventually(is_complete)) << log_.text();
     n1_.reset();
     n2_.reset();
 }

@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include <filesystem>
 #include <future>
 
 #include "pem_files.hpp"
@@ -170,6 +171,25 @@ TEST_F(socket_nodes_with_tls, reconnect_when_a_peer_restarts) {
     n1 = opened(options, start_echo_server);
     ASSERT_TRUE(are_connected(*n1, *n2)) << log_.text();
     EXPECT_TRUE(is_echoed(*n2, content_of(200'000)));
+}
+
+TEST_F(socket_nodes_with_tls, use_renewed_files_once_certificate_and_key_match) {
+    const auto n1 = node_with("n1", files_of("n1", "n1", authority_));
+    const credentials renewed = make_credentials(
+        {.common_name = "n1", .alternatives = "DNS:n1", .ends_s = -day_s}, &authority_);
+    const tls_options own = files_of("n1", "n1", authority_);
+    const tls_options next = files_.node("next", renewed, authority_);
+    std::filesystem::rename(next.certificate_file, own.certificate_file);
+    const auto n2 = node_with("n2", files_of("n2", "n2", authority_), n1.get());
+    EXPECT_TRUE(are_connected(*n1, *n2)) << log_.text();
+    EXPECT_EQ(log_.count("n1: TLS keeps the previous certificate"), 1U) << log_.text();
+
+    // The new certificate has expired, which shows that it is the one in use.
+    std::filesystem::rename(next.key_file, own.key_file);
+    const auto n3 = node_with("n3", files_of("n3", "n3", authority_), n1.get());
+    EXPECT_TRUE(eventually([&] { return log_.count("certificate has expired") != 0; }));
+    EXPECT_EQ(log_.count("n1: TLS uses the renewed files"), 1U) << log_.text();
+    EXPECT_TRUE(is_connected(*n1, n2->id()));
 }
 
 }  // namespace tls_test

@@ -147,7 +147,7 @@ TEST(strangers, are_refused_when_the_connection_limit_is_reached) {
     const raw_socket one(n1->self().address);
     EXPECT_TRUE(raw_frames(one).dial_as("n7"));
     const raw_socket two(n1->self().address);
-    EXPECT_TRUE(raw_frames(two).dial_as("n7"));
+    EXPECT_TRUE(raw_frames(two).dial_as("n6"));
     const raw_socket three(n1->self().address);
     EXPECT_FALSE(raw_frames(three).dial_as("n8"));
     EXPECT_TRUE(eventually([&] { return log.count("as many connections as it accepts") == 1; }))

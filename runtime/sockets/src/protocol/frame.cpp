@@ -19,6 +19,7 @@ constexpr std::size_t checksum_copied_max = 512;
 
 constexpr std::uint8_t reply_flag = 1;
 constexpr std::uint8_t copy_flag = 2;
+constexpr std::uint8_t paced_flag = 4;
 
 /// Writes the integers one after the other, in little-endian order.
 template <typename Integer, typename... Rest>
@@ -42,6 +43,7 @@ bool is_handshake(frame_kind kind) { return kind <= frame_kind::refusal; }
 std::uint32_t body_bytes_max(frame_kind kind, const frame_limits& limits) {
     if (is_handshake(kind)) return handshake_body_bytes_max;
     if (kind == frame_kind::message) return limits.frame_bytes_max;
+    if (kind == frame_kind::dial || kind == frame_kind::node_name) return name_body_bytes_max;
     return kind == frame_kind::type_name ? type_name_body_bytes_max : control_body_bytes_max;
 }
 
@@ -108,9 +110,9 @@ std::string_view to_text(frame_error error) {
 }
 
 std::string_view to_text(frame_kind kind) {
-    constexpr std::array<std::string_view, 13> names{
-        "unknown", "hello",     "challenge", "proof",   "welcome", "refusal",  "ping",
-        "unknown", "type name", "message",   "goodbye", "asking",  "releasing"};
+    constexpr std::array<std::string_view, 16> names{
+        "unknown",   "hello",   "challenge", "proof",  "welcome",   "refusal", "ping", "unknown",
+        "type name", "message", "goodbye",   "asking", "releasing", "turn",    "dial", "node name"};
     const auto index = static_cast<std::size_t>(kind);
     return index < names.size() ? names[index] : "unknown";
 }
@@ -132,7 +134,7 @@ tl::expected<frame_header, frame_error> decode(std::span<const std::byte, frame_
     header.kind = static_cast<frame_kind>(kind);
 
     if (version != frame_version) return tl::unexpected(frame_error::wrong_version);
-    if (header.kind < frame_kind::hello || header.kind > frame_kind::releasing) {
+    if (header.kind < frame_kind::hello || header.kind > frame_kind::node_name) {
         return tl::unexpected(frame_error::unknown_kind);
     }
     if (limits.handshake_only && !is_handshake(header.kind)) {
@@ -171,7 +173,8 @@ std::vector<std::byte> small_frame(frame_kind kind, std::uint32_t sequence,
 
 std::array<std::byte, message_header_bytes> encode(const message_header& header) {
     std::array<std::byte, message_header_bytes> bytes;
-    const int flags = (header.is_reply ? reply_flag : 0) | (header.is_copy ? copy_flag : 0);
+    const int flags = (header.is_reply ? reply_flag : 0) | (header.is_copy ? copy_flag : 0) |
+                      (header.is_paced ? paced_flag : 0);
     put(bytes.data(), header.source.node.bits(), header.source.local,
         header.destination.node.bits(), header.destination.local, header.type, header.ordinal,
         header.correlation, header.partition_key, static_cast<std::uint8_t>(flags), header.hops,
@@ -197,8 +200,9 @@ tl::expected<message_header, frame_error> decode_message_header(std::span<const 
     header.destination.node = node_id::from_bits(destination);
     header.is_reply = (flags & reply_flag) != 0;
     header.is_copy = (flags & copy_flag) != 0;
+    header.is_paced = (flags & paced_flag) != 0;
 
-    if ((flags & ~(reply_flag | copy_flag)) != 0) {
+    if ((flags & ~(reply_flag | copy_flag | paced_flag)) != 0) {
         return tl::unexpected(frame_error::unknown_message_flags);
     }
     if (header.extension_bytes > body_bytes - message_header_bytes) {
@@ -224,6 +228,36 @@ tl::expected<std::string_view, frame_error> decode_type_name(std::span<const std
     const std::string_view name(reinterpret_cast<const char*>(body.data()), body.size());
     if (name_hash(name) != hash) return tl::unexpected(frame_error::wrong_type_name);
     return name;
+}
+
+std::array<std::byte, sizeof(std::uint64_t)> encode_turn(std::uint64_t number) {
+    std::array<std::byte, sizeof number> body;
+    put(body.data(), number);
+    return body;
+}
+
+std::optional<std::uint64_t> decode_turn(std::span<const std::byte> body) {
+    std::uint64_t number = 0;
+    if (body.size() != sizeof number) return std::nullopt;
+    get(body.data(), number);
+    return number;
+}
+
+std::vector<std::byte> encode(const dial_request& request) {
+    std::vector<std::byte> body(sizeof request.index + request.channel.size());
+    put(body.data(), request.index);
+    std::ranges::copy(std::as_bytes(std::span(request.channel)),
+                      body.data() + sizeof request.index);
+    return body;
+}
+
+std::optional<dial_request> decode_dial_request(std::span<const std::byte> body) {
+    dial_request request;
+    if (body.size() < sizeof request.index) return std::nullopt;
+    get(body.data(), request.index);
+    body = body.subspan(sizeof request.index);
+    request.channel = {reinterpret_cast<const char*>(body.data()), body.size()};
+    return request;
 }
 
 }  // namespace partita::detail

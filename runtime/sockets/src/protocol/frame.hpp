@@ -3,6 +3,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string_view>
 #include <vector>
@@ -33,8 +34,11 @@ enum class frame_kind : std::uint8_t {
     type_name = 8,
     message,
     goodbye,
-    asking,    ///< the dialler requests the connection (the initial state)
-    releasing  ///< the dialler no longer needs it
+    asking,     ///< the sender requests the link
+    releasing,  ///< the sender no longer needs it
+    turn,       ///< the lane uses this connection from now on; see peer_lane
+    dial,       ///< the sender asks for a connection for a lane
+    node_name   ///< a name that does not fit in its id, before the first message of that node
 };
 
 /// Frame decoding errors. Each closes the connection.
@@ -65,6 +69,8 @@ inline constexpr std::uint16_t frame_compressed = 1;
 /// Body size limits for handshake frames, and for ping and goodbye.
 inline constexpr std::uint32_t handshake_body_bytes_max = 4096;
 inline constexpr std::uint32_t control_body_bytes_max = 64;
+/// The same for frames that have the name of a node or channel.
+inline constexpr std::uint32_t name_body_bytes_max = 264;
 
 /// The checksum covers this prefix of a body. It detects our own bugs (a misassembled body, a split
 /// frame), which show at the start; TCP's checksum and TLS protect the rest. Checksumming a whole 8
@@ -121,13 +127,13 @@ class frame_sequence {
 [[nodiscard]] std::vector<std::byte> small_frame(frame_kind, std::uint32_t sequence,
                                                  std::span<const std::byte> body);
 
-inline constexpr std::size_t message_header_bytes = 70;
+inline constexpr std::size_t message_header_bytes = 71;
 
 /// The header that precedes a message's payload:
 ///
 ///     0   u64 source node, u64 source actor, u64 destination node, u64 destination actor
 ///     32  u64 type, u64 ordinal, u64 correlation, u64 partition key
-///     64  u8 flags (bit 0: reply, bit 1: copy), u8 hops, u32 extension bytes
+///     64  u8 flags (bit 0: reply, bit 1: copy, bit 2: paced), u16 hops, u32 extension bytes
 ///
 /// then the extension (delivery layer metadata; opaque here), then the payload.
 struct message_header {
@@ -139,7 +145,8 @@ struct message_header {
     std::uint64_t partition_key = 0;
     bool is_reply = false;
     bool is_copy = false;
-    std::uint8_t hops = 0;  ///< nodes that relayed it
+    bool is_paced = false;
+    std::uint16_t hops = 0;  ///< nodes that relayed it
     std::uint32_t extension_bytes = 0;
     bool operator==(const message_header&) const = default;
 };
@@ -162,5 +169,19 @@ inline constexpr std::uint32_t type_name_body_bytes_max =
 /// Returns the name as a view into `body`, after checking its hash.
 [[nodiscard]] tl::expected<std::string_view, frame_error> decode_type_name(
     std::span<const std::byte> body);
+
+/// The body of a turn frame: u64 number.
+[[nodiscard]] std::array<std::byte, sizeof(std::uint64_t)> encode_turn(std::uint64_t number);
+[[nodiscard]] std::optional<std::uint64_t> decode_turn(std::span<const std::byte> body);
+
+/// The body of a dial frame: u32 index, then the name of the channel.
+struct dial_request {
+    std::string_view channel;
+    std::uint32_t index = 0;
+    bool operator==(const dial_request&) const = default;
+};
+[[nodiscard]] std::vector<std::byte> encode(const dial_request&);
+/// The result refers to `body`.
+[[nodiscard]] std::optional<dial_request> decode_dial_request(std::span<const std::byte> body);
 
 }  // namespace partita::detail

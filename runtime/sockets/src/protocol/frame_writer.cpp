@@ -4,11 +4,15 @@
 
 #include <algorithm>
 #include <cstring>
+#include <string>
+#include <utility>
 
+#include <partita/runtime/queue_limits.hpp>
 #include <partita/runtime/wire.hpp>
 
 #include <partita/runtime/detail/delivery_stamp.hpp>
 
+#include "protocol/handshake.hpp"
 #include "protocol/type_table.hpp"
 
 namespace partita::detail {
@@ -18,6 +22,8 @@ namespace {
 constexpr std::size_t copied_bytes_max = 4 * 1024;
 /// Below this size, compression costs more than it saves.
 constexpr std::size_t compressed_bytes_min = 256;
+/// Beyond this many, names are announced again.
+constexpr std::size_t announced_nodes_max = 16 * 1024;
 
 message_header header_of(const envelope& message, std::size_t extension_bytes) {
     return {.source = message.source,
@@ -28,6 +34,7 @@ message_header header_of(const envelope& message, std::size_t extension_bytes) {
             .partition_key = message.partition_key,
             .is_reply = message.is_reply,
             .is_copy = message.is_copy,
+            .is_paced = message.is_paced,
             .hops = message.relays,
             .extension_bytes = static_cast<std::uint32_t>(extension_bytes)};
 }
@@ -75,6 +82,17 @@ void frame_writer::announce(send_queue& queue, const message_type& type) {
         control(queue, frame_kind::type_name, encode_type_name(*names));
 }
 
+void frame_writer::announce(send_queue& queue, node_id source) {
+    const bool is_digest = source.bits() >> 63 != 0;
+    if (!is_digest || std::exchange(last_node_, source) == source) return;
+    if (announced_nodes_.contains(source)) return;
+    const std::string name = source.name();
+    if (node_id(name) != source || !check_name("node", name)) return;  // it is not known here
+    if (announced_nodes_.size() >= announced_nodes_max) announced_nodes_.clear();
+    announced_nodes_.insert(source);
+    control(queue, frame_kind::node_name, std::as_bytes(std::span(name)));
+}
+
 /// Replaces the payload by its size and its compressed form, if that is shorter.
 bool frame_writer::compress(payload& content) {
     const std::span<const std::byte> raw = content.bytes();
@@ -98,6 +116,9 @@ envelope_ptr frame_writer::message(send_queue& queue, envelope_ptr item) {
     const std::size_t front = message_header_bytes + extension_.size();
     if (front + item->payload.size() > body_bytes_max_) return item;
     announce(queue, *item->type);
+    announce(queue, item->source.node);
+    if (item->delivery && item->delivery->tree) announce(queue, item->delivery->tree->origin.node);
+    const std::uint64_t weight = weight_of(*item);
     frame_header header;
     header.kind = frame_kind::message;
     if (compression_ != 0 && compress(item->payload)) header.flags = frame_compressed;
@@ -122,6 +143,7 @@ envelope_ptr frame_writer::message(send_queue& queue, envelope_ptr item) {
     }
     const auto prefix = encode(header);
     std::memcpy(buffer.data(), prefix.data(), prefix.size());
+    queue.end_message(weight);
     return nullptr;
 }
 

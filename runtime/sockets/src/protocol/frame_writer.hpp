@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 
 #include <partita/runtime/envelope.hpp>
@@ -22,13 +23,15 @@ class frame_writer {
     /// compressed or not.
     frame_writer(int compression, std::size_t body_bytes_max);
 
+    void set_compression(int level) { compression_ = level; }
     void control(send_queue&, frame_kind, std::span<const std::byte> body);
-    /// Queues a message, preceded by its type name and layout on first use. An oversized message is
-    /// returned unsent, because the peer would close the connection.
+    /// Queues a message, preceded on first use by its type's name and layout and by its sender's
+    /// name. An oversized message is returned unsent, because the peer would close the connection.
     [[nodiscard]] envelope_ptr message(send_queue&, envelope_ptr);
 
    private:
     void announce(send_queue&, const message_type&);
+    void announce(send_queue&, node_id);
     [[nodiscard]] bool compress(payload&);
 
     int compression_;
@@ -36,6 +39,8 @@ class frame_writer {
     frame_sequence sequence_;
     const message_type* last_type_ = nullptr;
     std::map<std::uint64_t, std::optional<message_layout>> announced_;  // by the hash of the type
+    node_id last_node_;
+    std::set<node_id> announced_nodes_;
     payload extension_;
     std::unique_ptr<ZSTD_CCtx_s, std::size_t (*)(ZSTD_CCtx_s*)> compressor_;
 };

@@ -44,14 +44,16 @@ struct hello_body {
     hello_start start;
     introduction self;
     std::string cluster;
-    std::string expected_node;
+    node_id expected_node;
+    std::string expected_name;  // for an error; the dialler may know only the id
     std::string channel;
     std::uint32_t lane_index = 0;
     std::uint32_t lane_count = 0;
+    std::uint64_t lost_turn = 0;
     handshake_nonce nonce{};
 };
-PARTITA_MESSAGE(hello_body, start, self, cluster, expected_node, channel, lane_index, lane_count,
-                nonce)
+PARTITA_MESSAGE(hello_body, start, self, cluster, expected_node, expected_name, channel, lane_index,
+                lane_count, lost_turn, nonce)
 
 /// The proof is last: it covers the preceding bytes.
 struct challenge_body {
@@ -88,6 +90,9 @@ namespace {
 
 constexpr std::string_view acceptor_role = "partita acceptor";
 constexpr std::string_view dialler_role = "partita dialler";
+constexpr std::string_view upgrade_step =
+    "; releases up to 0.6 have version 1: stop all nodes, upgrade them and their clients to one "
+    "release, and start them again";
 
 template <typename Body>
 std::vector<std::byte> bytes_of(const Body& body) {
@@ -179,7 +184,11 @@ refusal decode_refusal(bytes_view body) {
         message.code > refusal_code::name_taken) {
         return {refusal_code::malformed, "refused, and the reason does not decode"};
     }
-    return {message.code, prefix + one_line(message.text)};
+    std::string text = prefix + one_line(message.text);
+    // Version 1 names no step.
+    if (message.code == refusal_code::wrong_version && text.find(';') == std::string::npos)
+        text += upgrade_step;
+    return {message.code, std::move(text)};
 }
 
 /// Refuses a hello of another protocol or version.
@@ -189,10 +198,10 @@ std::optional<handshake_step> check_version(bytes_view hello) {
     if (!partita::decode(front, start) || start.magic != hello_magic)
         return malformed("a hello that is not Partita's");
     if (start.version == handshake_version) return std::nullopt;
-    return refuse(refusal_code::wrong_version, "the dialler speaks version " +
-                                                   std::to_string(start.version) +
-                                                   " of the protocol, the acceptor version " +
-                                                   std::to_string(handshake_version));
+    return refuse(refusal_code::wrong_version,
+                  "the dialler speaks version " + std::to_string(start.version) +
+                      " of the protocol, the acceptor version " +
+                      std::to_string(handshake_version) + std::string(upgrade_step));
 }
 
 constexpr const char* oversized_handshake = "names, address and tag are too long for a handshake";
@@ -229,11 +238,11 @@ handshake_frame refusal_frame(const refusal& reason) {
     return {frame_kind::refusal, bytes_of(refusal_body{reason.code, one_line(reason.text)})};
 }
 
-handshake::handshake(handshake_options options, lane_identity lane, std::string expected_node,
+handshake::handshake(handshake_options options, lane_identity lane, node_id expected_node,
                      admission admit)
     : options_(std::move(options)),
       lane_(std::move(lane)),
-      expected_node_(std::move(expected_node)),
+      expected_node_(expected_node),
       admit_(std::move(admit)),
       expected_(frame_kind::challenge) {}
 
@@ -245,9 +254,11 @@ handshake_frame handshake::start() {
                                  .self = introduction_of(options_.self),
                                  .cluster = options_.cluster,
                                  .expected_node = expected_node_,
+                                 .expected_name = expected_node_.name(),
                                  .channel = lane_.channel,
                                  .lane_index = lane_.index,
                                  .lane_count = lane_.count,
+                                 .lost_turn = lane_.lost_turn,
                                  .nonce = options_.nonce});
     if (hello_.size() <= handshake_body_bytes_max) return {frame_kind::hello, hello_};
     expected_.reset();
@@ -293,9 +304,12 @@ handshake_step handshake::on_hello(bytes_view body) {
         return same_name(is_itself ? refusal_code::self_connection : refusal_code::name_taken,
                          self);
     }
-    if (!hello.expected_node.empty() && hello.expected_node != self)
-        return wrong_node(hello.expected_node, self);
-    lane_ = {std::move(hello.channel), hello.lane_index, hello.lane_count};
+    if (hello.expected_node != node_id{} && hello.expected_node != node_id(self))
+        return wrong_node(hello.expected_name, self);
+    lane_ = {.channel = std::move(hello.channel),
+             .index = hello.lane_index,
+             .count = hello.lane_count,
+             .lost_turn = hello.lost_turn};
     if (const auto status = check(lane_); !status) return malformed(status.error().message);
     peer_ = std::move(*dialler);
     hello_.assign(body.begin(), body.end());
@@ -317,8 +331,8 @@ handshake_step handshake::on_challenge(bytes_view body) {
     auto acceptor = identity_of(std::move(challenge.self));
     if (!acceptor) return malformed(acceptor.error().message);
     if (acceptor->node == self) return same_name(refusal_code::self_connection, self);
-    if (!expected_node_.empty() && acceptor->node != expected_node_)
-        return wrong_node(expected_node_, acceptor->node);
+    if (expected_node_ != node_id{} && node_id(acceptor->node) != expected_node_)
+        return wrong_node(expected_node_.name(), acceptor->node);
     const sha256_digest proof = proof_of(dialler_role, body);
     if (const auto reason = admit_ ? admit_(*acceptor, lane_) : std::nullopt) {
         const bool needs_proof = reason->code == refusal_code::outlived;

@@ -35,7 +35,9 @@
 /// most handshake_body_bytes_max each and fail on anything else. The owner must enforce a timeout.
 namespace partita::detail {
 
-inline constexpr std::uint32_t handshake_version = 1;
+/// Covers all that follows the hello. Releases up to 0.6 have 1. The frame header, the start of
+/// the hello and the refusal are the same in all versions, so that each side can log the reason.
+inline constexpr std::uint32_t handshake_version = 2;
 inline constexpr std::size_t name_bytes_max = 255;
 inline constexpr std::size_t tag_bytes_max = 1024;
 inline constexpr std::uint32_t lane_count_max = 1024;
@@ -59,6 +61,7 @@ struct lane_identity {
     std::string channel;
     std::uint32_t index = 0;
     std::uint32_t count = 1;
+    std::uint64_t lost_turn = 0;  ///< of the connection that it replaces; see peer_lane
     bool operator==(const lane_identity&) const = default;
 };
 
@@ -124,8 +127,8 @@ using admission = std::function<std::optional<refusal>(const node_identity&, con
 /// One side of a handshake. It rejects a peer that lacks the secret or has this node's name.
 class handshake {
    public:
-    /// The dialling side. Also rejects an acceptor that is not `expected_node` (empty: any node).
-    handshake(handshake_options, lane_identity, std::string expected_node, admission);
+    /// The dialling side. Also rejects an acceptor that is not `expected_node` (null: any node).
+    handshake(handshake_options, lane_identity, node_id expected_node, admission);
     /// The accepting side. Also rejects a dialler that expects another cluster or node.
     handshake(handshake_options, admission);
 
@@ -152,7 +155,7 @@ class handshake {
 
     handshake_options options_;
     lane_identity lane_;
-    std::string expected_node_;
+    node_id expected_node_;
     admission admit_;
     std::optional<frame_kind> expected_;  // the next frame; nullopt after the end
     std::string session_;

@@ -50,6 +50,8 @@ void send_queue::consume(std::size_t count) {
     while (!segments_.empty() && offset_ >= segments_.front().size) {
         segment& first = segments_.front();
         offset_ -= first.size;
+        unsent_.messages -= first.content.messages;
+        unsent_.weight -= first.content.weight;
         if (first.chunk && first.chunk->capacity() == chunk_bytes) spare_ = std::move(first.chunk);
         segments_.pop_front();
     }

@@ -4,6 +4,7 @@
 
 #include <array>
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <span>
 
@@ -18,8 +19,22 @@ class send_queue {
    public:
     static constexpr std::size_t pieces_max = 64;
 
+    struct load {
+        std::uint64_t messages = 0;
+        std::uint64_t weight = 0;  ///< see weight_of()
+    };
+
     [[nodiscard]] bool empty() const { return bytes_ == 0; }
     [[nodiscard]] std::size_t bytes() const { return bytes_; }
+    /// A small message counts until all of its chunk is written.
+    [[nodiscard]] const load& unsent() const { return unsent_; }
+    /// The bytes that were appended last end a message.
+    void end_message(std::uint64_t weight) {
+        for (load* const each : {&unsent_, &segments_.back().content}) {
+            ++each->messages;
+            each->weight += weight;
+        }
+    }
 
     /// Appends `count` contiguous bytes, which the caller must fill at once.
     [[nodiscard]] std::span<std::byte> extend(std::size_t count);
@@ -40,11 +55,13 @@ class send_queue {
         std::size_t size = 0;
         block_ref chunk{};     // set for coalesced small frames
         envelope_ptr owner{};  // set for the last piece of a payload
+        load content{};        // the messages that end here
     };
 
     std::deque<segment> segments_;
     std::size_t offset_ = 0;  // bytes written of the first segment
     std::size_t bytes_ = 0;
+    load unsent_;
     block_ref spare_;  // a chunk to use again
     std::array<iovec, pieces_max> gathered_{};
 };

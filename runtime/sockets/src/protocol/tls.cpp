@@ -1,12 +1,16 @@
 #include "protocol/tls.hpp"
 
+#include <cstdint>
+#include <mutex>
 #include <new>
 #include <utility>
+#include <vector>
 
 #include <openssl/bio.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 
 #include "system.hpp"
 
@@ -81,11 +85,45 @@ result<void> use_key(SSL_CTX* context, const std::string& file) {
     const int status = SSL_CTX_use_PrivateKey_file(context, file.c_str(), SSL_FILETYPE_PEM);
     SSL_CTX_set_default_passwd_cb_userdata(context, nullptr);
     if (is_encrypted) return fail(error_code::bad_input, "the key file " + file + " is encrypted");
-    if (status != 1) return cannot_read("key", file);
+    // Loading compares the key only with a certificate of the same algorithm.
+    if (status != 1 || SSL_CTX_check_private_key(context) != 1) return cannot_read("key", file);
     return {};
 }
 
+result<std::shared_ptr<SSL_CTX>> read_context(const tls_options& files) {
+    ERR_clear_error();
+    const std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_method()), SSL_CTX_free);
+    if (!context) return fail(error_code::bad_input, "cannot set up TLS: " + openssl_reason());
+    set_policy(context.get());
+    if (SSL_CTX_use_certificate_chain_file(context.get(), files.certificate_file.c_str()) != 1)
+        return cannot_read("certificate", files.certificate_file);
+    if (auto status = use_key(context.get(), files.key_file); !status)
+        return tl::unexpected(status.error());
+    if (SSL_CTX_load_verify_file(context.get(), files.authority_file.c_str()) != 1)
+        return cannot_read("authority", files.authority_file);
+    return context;
+}
+
+/// Returns numbers that change when one of the files is written or replaced.
+std::vector<std::int64_t> version_of(const tls_options& files) {
+    std::vector<std::int64_t> version;
+    for (const auto* path : {&files.certificate_file, &files.key_file, &files.authority_file}) {
+        struct stat status {};
+        (void)::stat(path->c_str(), &status);  // a missing file has zeros
+        version.insert(version.end(), {static_cast<std::int64_t>(status.st_ino), status.st_size,
+                                       status.st_ctim.tv_sec, status.st_ctim.tv_nsec});
+    }
+    return version;
+}
+
 }  // namespace
+
+struct tls_context::credentials {
+    tls_options files;
+    std::mutex mutex;                   // guards the members after it
+    std::vector<std::int64_t> version;  // before the files were last read
+    std::shared_ptr<SSL_CTX> context;
+};
 
 std::string openssl_reason() {
     const unsigned long code = ERR_peek_error();
@@ -97,20 +135,25 @@ std::string openssl_reason() {
 }
 
 result<tls_context> tls_context::load(const tls_options& files) {
-    ERR_clear_error();
-    SSL_CTX* const context = SSL_CTX_new(TLS_method());
-    if (context == nullptr)
-        return fail(error_code::bad_input, "cannot set up TLS: " + openssl_reason());
     tls_context tls;
-    tls.context_.reset(context, SSL_CTX_free);
-    set_policy(context);
-    if (SSL_CTX_use_certificate_chain_file(context, files.certificate_file.c_str()) != 1)
-        return cannot_read("certificate", files.certificate_file);
-    if (auto status = use_key(context, files.key_file); !status)
-        return tl::unexpected(status.error());
-    if (SSL_CTX_load_verify_file(context, files.authority_file.c_str()) != 1)
-        return cannot_read("authority", files.authority_file);
+    tls.credentials_ = std::make_shared<credentials>();
+    tls.credentials_->files = files;
+    tls.credentials_->version = version_of(files);
+    auto context = read_context(files);
+    if (!context) return tl::unexpected(context.error());
+    tls.credentials_->context = std::move(*context);
     return tls;
+}
+
+std::optional<std::string> tls_context::renew() const {
+    credentials& own = *credentials_;
+    const std::lock_guard guard(own.mutex);
+    const std::vector<std::int64_t> version = version_of(own.files);
+    if (std::exchange(own.version, version) == version) return std::nullopt;
+    auto context = read_context(own.files);
+    if (!context) return "TLS keeps the previous certificate: " + context.error().message;
+    own.context = std::move(*context);
+    return "TLS uses the renewed files: " + own.files.certificate_file;
 }
 
 result<std::optional<tls_context>> load_tls(const security_options& options) {
@@ -120,7 +163,8 @@ result<std::optional<tls_context>> load_tls(const security_options& options) {
 
 std::unique_ptr<tls_stream> tls_context::open(int socket, void (*set_side)(SSL*)) const {
     static const BIO_METHOD* const method = make_filter_method();
-    ssl_handle ssl(SSL_new(context_.get()), SSL_free);
+    const std::lock_guard guard(credentials_->mutex);
+    ssl_handle ssl(SSL_new(credentials_->context.get()), SSL_free);
     BIO* filter = BIO_new(method);  // initialised, because the method has no `create`
     if (!ssl || filter == nullptr) throw std::bad_alloc();
     SSL_set_bio(ssl.get(), filter, filter);  // frees the whole chain in the end

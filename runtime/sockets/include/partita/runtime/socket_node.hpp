@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -25,7 +26,8 @@ struct socket_limits {
     std::size_t connections_max = 10'000;  ///< incoming connections
     /// Maximum message size, compressed or not. Also limits sending; use one value on all nodes.
     std::size_t frame_bytes_max = 64 << 20;
-    std::size_t queue_bytes_max = 256 << 20;             ///< waiting for one connection
+    /// The weight_of() the messages that wait for one connection, or for another thread.
+    std::size_t queue_bytes_max = 256 << 20;
     duration queue_time_max = std::chrono::seconds(10);  ///< waiting for a connection to be made
     duration handshake_max = std::chrono::seconds(5);
     /// Bytes that one connection may transfer before yielding. Trades fairness for throughput.
@@ -101,7 +103,7 @@ struct socket_node_options {
     /// Handles client requests (see client.hpp) on the first thread. `answer` may be called later,
     /// once. Null: clients are rejected.
     std::function<void(node&, const envelope& request, answer_function answer)> serve;
-    /// Receives one line per connection problem, on any thread. Null: standard error.
+    /// Receives lines about connection problems and losses, on any thread. Null: standard error.
     std::function<void(const std::string& line)> log;
 };
 
@@ -111,10 +113,8 @@ using socket_error = std::string;
 /// One node as a process sees it: its threads, its listening socket and its connections. The same
 /// `node`, actors and hooks as in simulation, with ports made of epoll, TCP, TLS and files.
 ///
-/// A node sends only on connections that it dialled, selected by channel and partition key, and
-/// receives on those that peers dialled. Each connection therefore has one owner, and simultaneous
-/// dials do not conflict. The valid connection of a lane is the newest one that has delivered a
-/// message.
+/// Channel and partition key select the connection of a message. A connection carries messages in
+/// both directions, so it is enough that one of two nodes can dial the other.
 class socket_node {
    public:
     using start_function = std::function<void(node&)>;
@@ -152,16 +152,18 @@ class socket_node {
     void stop();
 
     struct counters {
-        std::uint64_t connections = 0;  ///< open now, of both directions
+        std::uint64_t connections = 0;  ///< open now, dialled or accepted
         std::uint64_t accepted = 0;
         std::uint64_t refused = 0;    ///< by the handshake or a limit
         std::uint64_t malformed = 0;  ///< connections ended by a bad frame
         std::uint64_t messages_sent = 0;
         std::uint64_t messages_received = 0;
-        /// Dropped by full queues, monotonic channels or for lack of a connection. A connection
-        /// lost with unsent bytes counts as one, because the message count is unknown.
+        /// Dropped by full queues of the transport, by monotonic channels, for lack of a
+        /// connection, or unsent when one ended.
         std::uint64_t messages_shed = 0;
-        std::uint64_t queued_bytes = 0;
+        std::uint64_t queued_bytes = 0;  ///< the weight_of() the unsent messages
+        /// The messages that this node has dropped at any limit, by reason. Its log has the same.
+        std::map<std::string, std::uint64_t> losses{};
     };
     [[nodiscard]] counters count() const;
 
