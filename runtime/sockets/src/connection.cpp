@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <array>
+#include <bit>
 #include <boost/asio/post.hpp>
 #include <cerrno>
 #include <functional>
@@ -26,6 +27,8 @@ namespace asio = boost::asio;
 
 constexpr std::uint32_t named_types_max = 4'096;
 constexpr unsigned pings_per_silence = 4;
+/// Handling this many small messages takes several times as long as a write.
+constexpr std::size_t early_flush_frames = 64;
 
 /// TLS records begin with a type of 20 to 23 and version 3.1 or 3.3 (RFC 8446, section 5.1). No
 /// valid first frame has such a length field.
@@ -249,13 +252,16 @@ void connection::read_soon() {
     });
 }
 
+/// Writes the first replies of a long batch early, so that the peer handles them while this node
+/// handles the rest. The interval doubles, which keeps the number of writes small.
 void connection::read_frames() {
-    while (stage_ != stage::closed) {
+    for (std::size_t count = 1; stage_ != stage::closed; ++count) {
         if (!spare_) spare_ = shared_.envelopes.make();
         const auto frame = reader_.next(spare_->payload);
         if (!frame) return close(std::string(to_text(frame.error())), ending::malformed);
         if (!*frame) return;
         on_frame(**frame);
+        if (count >= early_flush_frames && std::has_single_bit(count)) flush();
     }
 }
 

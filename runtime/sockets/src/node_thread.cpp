@@ -240,15 +240,15 @@ void node_thread::put(work_item item) {
     if (std::this_thread::get_id() != id_.load()) boost::asio::post(io_, [] {});
 }
 
-void node_thread::pass_to(node_thread& home, work_item::kind what, envelope_ptr message) {
-    std::atomic<std::uint64_t>& queued = home.inbox_weight(what);
+void node_thread::pass_to(node_thread& home, work_item::kind kind, envelope_ptr message) {
+    std::atomic<std::uint64_t>& queued = home.inbox_weight(kind);
     const std::uint64_t before = queued.load(std::memory_order_relaxed);
     const std::uint64_t weight = weight_of(*message);
     if (before != 0 && before + weight > group_.options.limits.queue_bytes_max &&
         !is_bounded_by_sender(*message))
         return lose(*message, "queue between threads full");
     queued.fetch_add(weight, std::memory_order_relaxed);
-    home.put({what, detached(std::move(message))});
+    home.put({kind, detached(std::move(message))});
 }
 
 void node_thread::post_action(std::function<void(running_node&)> action) {
@@ -271,9 +271,11 @@ bool node_thread::run_inbox() {
             case work_item::kind::delivery:
                 node_->deliver(std::move(each.message));
                 break;
-            case work_item::kind::send:
-                send_now(std::move(each.message));
+            case work_item::kind::send: {
+                const auto lane = lane_for(each.message->channel, each.message->partition_key);
+                send_now(std::move(each.message), lane);
                 break;
+            }
             case work_item::kind::action:
                 routes_changed_ = true;
                 if (has_custom_clock()) run_timers();
@@ -363,6 +365,7 @@ std::uint32_t node_thread::thread_of_lane(const channel& route, std::uint32_t la
 }
 
 std::uint32_t node_thread::lane_for(const channel& route, std::uint64_t partition_key) const {
+    if (group_.channels->plain()) return 0;
     return lane_of(partition_key, group_.channels->of(route).parallelism);
 }
 
@@ -371,9 +374,9 @@ void node_thread::send(envelope_ptr message, const passage_options& passage) {
 }
 
 void node_thread::send_on_its_thread(envelope_ptr message) {
-    const std::uint32_t thread =
-        thread_of_lane(message->channel, lane_for(message->channel, message->partition_key));
-    if (thread == number_) return send_now(std::move(message));
+    const std::uint32_t lane = lane_for(message->channel, message->partition_key);
+    const std::uint32_t thread = thread_of_lane(message->channel, lane);
+    if (thread == number_) return send_now(std::move(message), lane);
     pass_to(*group_.threads[thread], work_item::kind::send, std::move(message));
 }
 
@@ -407,11 +410,10 @@ void node_thread::send_held(envelope_ptr message) {
     send_on_its_thread(std::move(message));
 }
 
-void node_thread::send_now(envelope_ptr message) {
+void node_thread::send_now(envelope_ptr message, std::uint32_t lane) {
     peer_link* const link = outbound_.link_for(*message);
     if (link == nullptr) return lose(*message, "not connected");
     counters.messages_sent.add(1);
-    const std::uint32_t lane = lane_for(message->channel, message->partition_key);
     link->send(std::move(message), lane);
 }
 
@@ -512,10 +514,8 @@ void node_thread::receive(connection& source, envelope_ptr message) {
     counters.messages_received.add(1);
     if (last_active_.get() != &source) last_active_ = source.shared_from_this();
     if (message->channel == membership_channel) routes_changed_ = true;
-    // Broadcast trees run on the first thread, regardless of the destination.
-    node_thread& home = message->delivery && message->delivery->tree
-                            ? group_.first_thread()
-                            : home_of(message->destination);
+    // The state of reliable delivery and of broadcast trees is on the first thread.
+    node_thread& home = message->delivery ? group_.first_thread() : home_of(message->destination);
     if (has_custom_clock()) arrived(*message);
     if (&home == this) return node_->deliver(std::move(message));
     pass_to(home, work_item::kind::delivery, std::move(message));

@@ -163,15 +163,15 @@ class node_thread final : private clock_port,
     void put(work_item);
     /// Queues the message for another thread, or loses it if that queue is full.
     void pass_to(node_thread&, work_item::kind, envelope_ptr);
-    [[nodiscard]] std::atomic<std::uint64_t>& inbox_weight(work_item::kind what) {
-        return what == work_item::kind::send ? outgoing_weight_ : incoming_weight_;
+    [[nodiscard]] std::atomic<std::uint64_t>& inbox_weight(work_item::kind kind) {
+        return kind == work_item::kind::send ? outgoing_weight_ : incoming_weight_;
     }
     void report_lost();
     [[nodiscard]] node_thread& home_of(actor_id);
     [[nodiscard]] std::uint32_t lane_for(const channel&, std::uint64_t partition_key) const;
     [[nodiscard]] lane_key lane_of_message(const envelope&) const;
     void send_on_its_thread(envelope_ptr);
-    void send_now(envelope_ptr);
+    void send_now(envelope_ptr, std::uint32_t lane);
     [[nodiscard]] bool held_back(envelope_ptr&, const passage_options&);
     void send_held(envelope_ptr);
     void publish_routes();

@@ -11,7 +11,7 @@ namespace partita::detail {
 
 class peer_link;
 
-/// The links of one thread to its peers. The first thread decides which exist and notifies the others.
+/// The links of one thread. The first thread decides which exist and notifies the others.
 class outbound_links final : public connection_port {
    public:
     explicit outbound_links(node_thread&);

@@ -35,6 +35,9 @@ class peer_lane final : public connection::owner {
     peer_lane(peer_link&, node_thread&, channel route, std::uint32_t index);
     ~peer_lane() override { *is_alive_ = false; }
 
+    [[nodiscard]] bool is(const channel& route, std::uint32_t index) const {
+        return route == channel_ && index == index_;
+    }
     [[nodiscard]] bool is_connected() const { return connection_ != nullptr; }
     [[nodiscard]] bool is_in_handshake() const { return dialled_ != nullptr; }
     [[nodiscard]] queue_fill fill() const;

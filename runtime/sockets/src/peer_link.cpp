@@ -51,8 +51,9 @@ void peer_link::offer(const std::shared_ptr<connection>& offered, const channel&
 }
 
 void peer_link::send(envelope_ptr message, std::uint32_t index) {
-    peer_lane& lane = lane_of(message->channel, index);
-    lane.send(std::move(message));
+    if (last_lane_ == nullptr || !last_lane_->is(message->channel, index))
+        last_lane_ = &lane_of(message->channel, index);
+    last_lane_->send(std::move(message));
 }
 
 queue_fill peer_link::fill_of(const channel& route, std::uint32_t index) const {

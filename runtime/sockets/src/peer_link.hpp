@@ -91,6 +91,7 @@ class peer_link {
     std::string announced_address_;
     bool prefers_announced_ = false;
     std::map<std::pair<std::uint64_t, std::uint32_t>, std::unique_ptr<peer_lane>> lanes_;
+    peer_lane* last_lane_ = nullptr;  // has sent the last message
     std::set<std::pair<std::string_view, std::uint32_t>> dial_requests_;  // not yet sent
     std::uint64_t incarnation_ = 0;
     bool is_requested_;

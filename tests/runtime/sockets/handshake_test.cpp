@@ -497,16 +497,6 @@ TEST(net_handshake, with_release_0_6_ends_with_the_upgrade_step_on_both_sides) {
     EXPECT_TRUE(refused.failed->text.ends_with(step));
 }
 
-TEST(net_handshake, reaches_a_node_whose_long_name_the_dialler_does_not_know) {
-    const std::string name = "a name that no test registers";
-    ASSERT_NE(partita::node_id(name).name(), name);
-    handshake from = dialler(side("n1", 1), name);
-    const handshake_step challenge =
-        acceptor(side(name, 2)).on_frame(frame_kind::hello, from.start().body);
-    ASSERT_FALSE(challenge.failed);
-    EXPECT_FALSE(from.on_frame(frame_kind::challenge, challenge.send->body).failed);
-}
-
 TEST(net_handshake, names_that_would_corrupt_a_log_are_refused) {
     for (const std::string& name : {std::string(), std::string("n\n1"), std::string("n\x1b[2J"),
                                     std::string("n\0", 2), std::string(name_bytes_max + 1, 'n')}) {

@@ -150,6 +150,15 @@ TEST_F(lanes, replace_a_connection_only_if_the_peer_has_lost_it) {
     first.wait_for_close();
 }
 
+TEST_F(lanes, reach_a_node_whose_long_name_is_not_known_yet) {
+    const std::string name = "a node that is known by its id";
+    const deaf_peer peer(name);
+    const auto n1 = opened(options_of("n1"));
+    ASSERT_NE(node_id(name).name(), name);
+    n1->connect({node_id(name), "", peer.address(), ""});
+    EXPECT_TRUE(eventually([&] { return is_connected(*n1, node_id(name)); })) << log.text();
+}
+
 TEST_F(lanes, learn_the_long_name_of_a_node_behind_a_relay) {
     const auto n1 = opened(options_of("n1"));
     const raw_socket relay(n1->self().address);

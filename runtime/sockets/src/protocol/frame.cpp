@@ -14,8 +14,6 @@ namespace partita::detail {
 namespace {
 
 constexpr std::size_t checksum_at = 12;
-/// Up to this size, copying the pieces is cheaper than XXH3's streaming state.
-constexpr std::size_t checksum_copied_max = 512;
 
 constexpr std::uint8_t reply_flag = 1;
 constexpr std::uint8_t copy_flag = 2;
@@ -48,17 +46,6 @@ std::uint32_t body_bytes_max(frame_kind kind, const frame_limits& limits) {
 }
 
 using pieces = std::span<const std::span<const std::byte>>;
-
-std::uint32_t copied_checksum(const std::byte* header, pieces body) {
-    std::array<std::byte, checksum_at + checksum_copied_max> buffer;
-    std::memcpy(buffer.data(), header, checksum_at);
-    std::size_t size = checksum_at;
-    for (const auto piece : body) {
-        if (!piece.empty()) std::memcpy(buffer.data() + size, piece.data(), piece.size());
-        size += piece.size();
-    }
-    return static_cast<std::uint32_t>(XXH3_64bits(buffer.data(), size));
-}
 
 std::uint32_t streamed_checksum(const std::byte* header, pieces body) {
     const std::unique_ptr<XXH3_state_t, decltype(&XXH3_freeState)> state(XXH3_createState(),
@@ -153,21 +140,26 @@ std::uint32_t frame_checksum(const frame_header& header, std::span<const std::by
 }
 
 std::uint32_t frame_checksum(const frame_header& header, pieces body) {
-    const auto head = encode(header);
-    std::size_t total = 0;
-    for (const auto piece : body) total += piece.size();
-    return total <= checksum_copied_max ? copied_checksum(head.data(), body)
-                                        : streamed_checksum(head.data(), body);
+    return streamed_checksum(encode(header).data(), body);
+}
+
+std::uint32_t frame_checksum_in_place(std::span<std::byte> frame) {
+    std::byte* const start = frame.data() + (frame_header_bytes - checksum_at);
+    std::array<std::byte, checksum_at> head;
+    std::memcpy(head.data(), frame.data(), head.size());
+    std::memcpy(start, head.data(), head.size());
+    const std::size_t body = std::min(frame.size() - frame_header_bytes, checksum_body_bytes_max);
+    return static_cast<std::uint32_t>(XXH3_64bits(start, checksum_at + body));
 }
 
 std::vector<std::byte> small_frame(frame_kind kind, std::uint32_t sequence,
                                    std::span<const std::byte> body) {
     frame_header header{
         .body_bytes = static_cast<std::uint32_t>(body.size()), .kind = kind, .sequence = sequence};
-    header.checksum = frame_checksum(header, body);
-    const auto head = encode(header);
-    std::vector<std::byte> frame(head.size() + body.size());
-    std::ranges::copy(body, std::ranges::copy(head, frame.begin()).out);
+    std::vector<std::byte> frame(frame_header_bytes + body.size());
+    std::ranges::copy(body, std::ranges::copy(encode(header), frame.begin()).out);
+    header.checksum = frame_checksum_in_place(frame);
+    std::ranges::copy(encode(header), frame.begin());
     return frame;
 }
 

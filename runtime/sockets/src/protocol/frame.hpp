@@ -107,6 +107,10 @@ struct frame_limits {
 [[nodiscard]] std::uint32_t frame_checksum(const frame_header&,
                                            std::span<const std::span<const std::byte>> pieces);
 
+/// The same for a header that directly precedes its body, which is then hashed in one piece.
+/// Overwrites the bytes of the header.
+[[nodiscard]] std::uint32_t frame_checksum_in_place(std::span<std::byte> frame);
+
 /// Counts the frames of one direction of one connection, at either end of it.
 class frame_sequence {
    public:

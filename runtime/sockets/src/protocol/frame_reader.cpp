@@ -70,26 +70,25 @@ frame_reader::progress frame_reader::next(payload& output) {
 frame_reader::progress frame_reader::read_small(const frame_header& header,
                                                 std::span<const std::byte> body, payload& output) {
     if (!sequence_.accept(header)) return tl::unexpected(frame_error::wrong_sequence);
-    begin_ += frame_header_bytes + body.size();
+    const std::span whole(buffer_->data() + begin_, frame_header_bytes + body.size());
+    begin_ += whole.size();
     read_bytes_ = buffer_bytes;
-    if (frame_checksum(header, body) != header.checksum) {
+    if (frame_checksum_in_place(whole) != header.checksum) {
         return tl::unexpected(frame_error::wrong_checksum);
     }
-    incoming_frame frame;
-    frame.kind = header.kind;
-    frame.body = body;
-    if (header.kind != frame_kind::message) return frame;
+    if (header.kind != frame_kind::message) return incoming_frame{header.kind, body, {}, {}};
     const auto head = decode_message_header(body, body.size());
     if (!head) return tl::unexpected(head.error());
-    frame.header = *head;
-    frame.extension = body.subspan(message_header_bytes, head->extension_bytes);
     const auto content = body.subspan(message_header_bytes + head->extension_bytes);
     if ((header.flags & frame_compressed) == 0) {
         output.assign(content);
     } else if (!decompress(content, output)) {
         return tl::unexpected(frame_error::undecodable_compression);
     }
-    return frame;
+    return incoming_frame{.kind = header.kind,
+                          .body = body,
+                          .header = *head,
+                          .extension = body.subspan(message_header_bytes, head->extension_bytes)};
 }
 
 /// Moves the buffered start of a body into blocks of its own. Never returns a frame.

@@ -67,7 +67,6 @@ void frame_writer::control(send_queue& queue, frame_kind kind, std::span<const s
 }
 
 void frame_writer::announce(send_queue& queue, const message_type& type) {
-    if (&type == last_type_) return;
     last_type_ = &type;
     const auto [entry, is_new] = announced_.try_emplace(type.hash);
     const bool is_valid = name_hash(type.name) == type.hash && !type.name.empty() &&
@@ -83,9 +82,9 @@ void frame_writer::announce(send_queue& queue, const message_type& type) {
 }
 
 void frame_writer::announce(send_queue& queue, node_id source) {
+    last_node_ = source;
     const bool is_digest = source.bits() >> 63 != 0;
-    if (!is_digest || std::exchange(last_node_, source) == source) return;
-    if (announced_nodes_.contains(source)) return;
+    if (!is_digest || announced_nodes_.contains(source)) return;
     const std::string name = source.name();
     if (node_id(name) != source || !check_name("node", name)) return;  // it is not known here
     if (announced_nodes_.size() >= announced_nodes_max) announced_nodes_.clear();
@@ -111,12 +110,16 @@ bool frame_writer::compress(payload& content) {
 }
 
 envelope_ptr frame_writer::message(send_queue& queue, envelope_ptr item) {
-    extension_.clear();
-    if (item->delivery) encode(extension_, *item->delivery);
-    const std::size_t front = message_header_bytes + extension_.size();
+    std::span<const std::byte> extension;
+    if (item->delivery) {
+        extension_.clear();
+        encode(extension_, *item->delivery);
+        extension = std::as_const(extension_).bytes();
+    }
+    const std::size_t front = message_header_bytes + extension.size();
     if (front + item->payload.size() > body_bytes_max_) return item;
-    announce(queue, *item->type);
-    announce(queue, item->source.node);
+    if (item->type != last_type_) announce(queue, *item->type);
+    if (item->source.node != last_node_) announce(queue, item->source.node);
     if (item->delivery && item->delivery->tree) announce(queue, item->delivery->tree->origin.node);
     const std::uint64_t weight = weight_of(*item);
     frame_header header;
@@ -125,24 +128,24 @@ envelope_ptr frame_writer::message(send_queue& queue, envelope_ptr item) {
     const std::size_t payload_bytes = item->payload.size();
     header.body_bytes = static_cast<std::uint32_t>(front + payload_bytes);
     header.sequence = sequence_.take();
-    const auto head = encode(header_of(*item, extension_.size()));
+    const auto head = encode(header_of(*item, extension.size()));
     const bool is_small = payload_bytes <= copied_bytes_max;
 
     const std::span<std::byte> buffer =
         queue.extend(frame_header_bytes + front + (is_small ? payload_bytes : 0));
     std::byte* const body = buffer.data() + frame_header_bytes;
     std::memcpy(body, head.data(), head.size());
-    std::ranges::copy(extension_.bytes(), body + message_header_bytes);
+    std::ranges::copy(extension, body + message_header_bytes);
     if (is_small) {
-        std::ranges::copy(item->payload.bytes(), body + front);
-        header.checksum = frame_checksum(header, {body, front + payload_bytes});
+        std::ranges::copy(std::as_const(item->payload).bytes(), body + front);
+        std::memcpy(buffer.data(), encode(header).data(), frame_header_bytes);
+        header.checksum = frame_checksum_in_place(buffer);
     } else {
         const auto pieces = pieces_of({body, front}, item->payload);
         header.checksum = frame_checksum(header, pieces);
         queue.append(std::span(pieces).subspan(1), std::move(item));
     }
-    const auto prefix = encode(header);
-    std::memcpy(buffer.data(), prefix.data(), prefix.size());
+    std::memcpy(buffer.data(), encode(header).data(), frame_header_bytes);
     queue.end_message(weight);
     return nullptr;
 }
