@@ -185,10 +185,13 @@ void outbound_links::hand_over(connection& source, const channel& route, const p
                                origin kind) {
     node_thread& home = thread_.home_of_lane(route, source.lane().index);
     group_.add_connection(source);
-    const std::shared_ptr<connection> moved = source.move_to(home.environment());
-    group_.first_thread().post_to_links([&home, moved, route, peer, kind](outbound_links& first) {
+    // No other thread keeps a reference, because the connection must be freed on its own.
+    group_.first_thread().post_to_links([&home, moved = source.move_to(home.environment()), route,
+                                         peer, kind](outbound_links& first) mutable {
         first.on_connected(peer, moved->peer().incarnation, kind);
-        home.post_to_links([moved, route](outbound_links& links) { links.attach(moved, route); });
+        home.post_to_links([arrived = std::move(moved), route](outbound_links& links) {
+            links.attach(arrived, route);
+        });
     });
 }
 

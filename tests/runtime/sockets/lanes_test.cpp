@@ -114,6 +114,37 @@ TEST_F(lanes, reach_a_client_that_accepts_no_connections_on_every_channel) {
     }
 }
 
+TEST_F(lanes, let_a_client_that_accepts_no_connections_join_a_server_that_restarts) {
+    const reserved_port server_port;
+    const auto options_as = [&](const std::string& name, const std::string& role) {
+        auto options = options_of(name, 2);
+        overlay_options setup = parse_overlay("client-server:" + role).value();
+        if (role == "client") setup.contacts = {contact_at(server_port.address())};
+        options.overlay_with = [setup](const peer_spec& self, std::uint64_t incarnation) {
+            return make_overlay(setup, self, incarnation);
+        };
+        options.role = role;
+        if (role == "client") options.advertise = closed_port.address();
+        if (role == "server") options.listen = server_port.address();
+        return options;
+    };
+    const auto client = counting_node(options_as("n2", "client"), counts[1]);
+    for (const char* start : {"first", "second"}) {
+        const auto server = counting_node(options_as("n1", "server"), counts[0]);
+        const auto has_route = [](socket_node& from, node_id to) {
+            bool result = false;
+            from.run([&](node& here) { result = here.overlay().next_hop(to).has_value(); });
+            return result && is_connected(from, to);
+        };
+        ASSERT_TRUE(eventually([&] {
+            return has_route(*client, server->id()) && has_route(*server, client->id());
+        })) << start
+            << log.text();
+        EXPECT_TRUE(is_answered(*client, "n1", {})) << start << log.text();
+        EXPECT_TRUE(is_answered(*server, "n2", {.channel = channel("other")})) << start;
+    }
+}
+
 TEST_F(lanes, lose_and_reorder_nothing_when_both_nodes_dial_at_once) {
     constexpr std::uint64_t items = 200;
     for (std::size_t round = 0; round < 40; ++round) {
