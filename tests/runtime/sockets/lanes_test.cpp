@@ -182,7 +182,7 @@ TEST_F(lanes, replace_a_connection_only_if_the_peer_has_lost_it) {
 }
 
 TEST_F(lanes, reach_a_node_whose_long_name_is_not_known_yet) {
-    const std::string name = "a node that is known by its id";
+    const std::string name = "a node known by its id, " + closed_port.address();
     const deaf_peer peer(name);
     const auto n1 = opened(options_of("n1"));
     ASSERT_NE(node_id(name).name(), name);
