@@ -42,6 +42,13 @@ TEST(published_tables, plumtree_sends_each_node_one_message_once_the_tree_has_gr
     expect_within(0, 0.02, rows, "  redundant messages a delivery");
 }
 
+TEST(published_tables, routes_lead_from_any_node_to_any_other) {
+    const auto rows = table("routes");
+    expect_within(100, 100, rows, "first calls: answered, %");
+    expect_within(1, 300, rows, "  events for each call");
+    expect_within(100, 100, rows, "after a fifth has crashed: answered, %");
+}
+
 TEST(published_tables, plumtree_churn_reaches_all_remaining_nodes) {
     const auto rows = table("plumtree-churn");
     expect_within(99.9, 100, rows, "delivered, %");

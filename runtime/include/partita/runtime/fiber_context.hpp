@@ -79,17 +79,19 @@ class fiber_context : public context {
     template <described... Types>
     [[nodiscard]] std::optional<detail::one_of_t<Types...>> receive(
         std::optional<duration> timeout = {}) {
-        return take<Types...>(0, timeout);
+        return take<Types...>(0, deadline_after(timeout));
     }
-    /// Sends a request and waits for its reply. Late replies to earlier calls are dropped.
+    /// Sends a request and waits for its reply. Late replies to earlier calls are dropped. The
+    /// timeout includes any wait for room to send.
     /// `call<ok, error>(target, request, 4s)` yields a variant, `call<ok>(...)` an `ok`.
     template <described... Replies, described Request>
     [[nodiscard]] tl::expected<detail::one_of_t<Replies...>, call_error> call(
         actor_id target, const Request& request, duration timeout,
         const send_options& options = {}) {
         const std::uint64_t correlation = next_correlation();
-        ask(target, encoded(request), correlation, options);
-        auto answer = take<Replies...>(correlation, timeout);
+        const std::optional<time_point> deadline = deadline_after(timeout);
+        ask(target, encoded(request), correlation, options, deadline);
+        auto answer = take<Replies...>(correlation, deadline);
         expect_no_reply();
         if (!answer) return tl::unexpected(call_error::timeout);
         return std::move(*answer);
@@ -121,11 +123,10 @@ class fiber_context : public context {
    private:
     /// Returns the next message of one of `Types` that matches `correlation`, if nonzero.
     template <typename... Types>
-    [[nodiscard]] std::optional<detail::one_of_t<Types...>> take(std::uint64_t correlation,
-                                                                 std::optional<duration> timeout) {
+    [[nodiscard]] std::optional<detail::one_of_t<Types...>> take(
+        std::uint64_t correlation, std::optional<time_point> deadline) {
         static constexpr std::uint64_t hashes[] = {message_type_of<Types>.hash...};
         const detail::awaited filter{hashes, correlation};
-        const std::optional<time_point> deadline = deadline_after(timeout);
         for (;;) {
             const envelope_ptr message = wait(filter, deadline);
             if (!message) return std::nullopt;
@@ -141,7 +142,12 @@ class fiber_context : public context {
     /// Reserves `count` ids and returns the first. Their replies are kept until expect_no_reply.
     [[nodiscard]] std::uint64_t next_correlation(std::uint64_t count = 1);
     void expect_no_reply();
-    void ask(actor_id, envelope_ptr&&, std::uint64_t correlation, const send_options&);
+    void ask(actor_id, envelope_ptr&&, std::uint64_t correlation, const send_options&,
+             std::optional<time_point> deadline);
+    [[nodiscard]] bool has_room(actor_id, const send_options&);
+    /// When a wait for room that began at `begin` tries again.
+    [[nodiscard]] std::optional<time_point> next_look(time_point begin,
+                                                      std::optional<time_point> deadline) const;
     void watch_call(actor_id, std::uint64_t correlation);
     void unwatch_call(actor_id, std::uint64_t correlation);
     void reject(const envelope&, detail::decoding);
@@ -161,19 +167,32 @@ std::vector<call_result<Replies...>> fiber_context::multicall(const Actors& acto
     // NOLINTNEXTLINE(performance-inefficient-vector-operation): the range may have no size
     for (const actor_id each : actors) results.push_back({each});
     const std::uint64_t first = next_correlation(results.size());
+    // A target without room must not delay the others.
+    std::vector<std::size_t> unasked;
+    const auto try_ask = [&](std::size_t index) {
+        const bool is_free = has_room(results[index].actor, options.send);
+        if (is_free)
+            ask(results[index].actor, encoded(request), first + index, options.send, now());
+        return is_free;
+    };
     for (std::size_t index = 0; index < results.size(); ++index) {
         if (options.monitored) watch_call(results[index].actor, first + index);
-        ask(results[index].actor, encoded(request), first + index, options.send);
+        if (!try_ask(index)) unasked.push_back(index);
     }
+    const time_point begin = unasked.empty() ? time_point{} : now();
 
     std::vector<bool> settled(results.size(), false);
     std::size_t waiting = results.size();
     std::size_t replies = 0;
     bool timed_out = false;
     while (waiting != 0 && replies < options.quorum && !timed_out) {
-        const envelope_ptr message = wait({hashes, first, results.size()}, deadline);
-        timed_out = message == nullptr;
-        if (timed_out) break;
+        const auto wake = unasked.empty() ? deadline : next_look(begin, deadline);
+        const envelope_ptr message = wait({hashes, first, results.size()}, wake);
+        if (!message) {
+            timed_out = wake == deadline;
+            if (!timed_out) std::erase_if(unasked, try_ask);
+            continue;
+        }
         const std::size_t index = message->correlation - first;
         if (settled[index]) continue;  // duplicate
         std::optional<reply> value;
@@ -193,6 +212,8 @@ std::vector<call_result<Replies...>> fiber_context::multicall(const Actors& acto
         --waiting;
         if (options.monitored) unwatch_call(results[index].actor, first + index);
     }
+    for (const std::size_t index : unasked)  // sent if there is room by now, and otherwise lost
+        ask(results[index].actor, encoded(request), first + index, options.send, now());
     for (std::size_t index = 0; index < results.size(); ++index) {
         if (settled[index]) continue;
         if (options.monitored) unwatch_call(results[index].actor, first + index);

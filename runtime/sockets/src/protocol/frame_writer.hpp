@@ -3,9 +3,9 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <optional>
 #include <set>
 #include <span>
+#include <string>
 
 #include <partita/runtime/envelope.hpp>
 
@@ -38,7 +38,7 @@ class frame_writer {
     std::size_t body_bytes_max_;
     frame_sequence sequence_;
     const message_type* last_type_ = nullptr;
-    std::map<std::uint64_t, std::optional<message_layout>> announced_;  // by the hash of the type
+    std::map<std::uint64_t, std::string> announced_;  // encoded layouts, by the hash of the type
     node_id last_node_;
     std::set<node_id> announced_nodes_;
     payload extension_;
