@@ -119,8 +119,8 @@ void node_thread::run(const std::function<void(node&)>& start) {
     while (!stopping_) turn();
     inbound_.abandon_all();
     outbound_.close_all();
+    report_lost();  // a stopped node would not count them
     node_->stop();
-    report_lost();
     while (environment_.lingering != 0) io_.run_one();
     node_.reset();
 }
