@@ -30,6 +30,7 @@
 #include <engine/replaying/files.hpp>
 #include <partita/text/hash.hpp>
 #include <partita/text/number.hpp>
+#include <partita/trials/deployment.hpp>
 #include "commands.hpp"
 
 namespace partita::cli {
@@ -67,6 +68,7 @@ socket_node_options options_in(const application& application, const node_argume
     socket_node_options options = args.node;
     options.name = args.setup.name;
     options.channels = application.channels;
+    options.queues = limits_in(host.parameters());
     options.cluster = args.security.cluster;
     if (!args.setup.contacts.empty()) options.towards = args.setup.contacts.front();
     options.role = role_text(overlay);

@@ -76,6 +76,9 @@ class node_metrics final : public prometheus::Collectable {
         add_traffic(all, "received", totals.received);
         add_by_reason(all, "partita_messages_dropped_total", "Messages lost on this node",
                       totals.drops);
+        add_by_reason(all, "partita_messages_undelivered_total",
+                      "Messages of the application that this node has dropped at a limit",
+                      now.losses);
         return all;
     }
 

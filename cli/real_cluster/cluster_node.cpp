@@ -18,6 +18,7 @@
 #include <partita/runtime/running_node.hpp>
 #include <partita/runtime/socket_node.hpp>
 #include <partita/trials/chosen_overlay.hpp>
+#include <partita/trials/deployment.hpp>
 
 #include <cli/real_cluster/cluster_frames.hpp>
 #include <cli/report/terminal.hpp>
@@ -79,6 +80,7 @@ class cluster_node final : private node_control_port {
         options.seed = config_.settings.number("seed");
         options.storage_directory = config_.storage_directory;
         options.channels = config_.app.channels;
+        options.queues = limits_in(config_.settings);
         options.events = &reporter_;
         options.clock = [this] { return clock(); };
         options.next_ordinal = [this](const envelope& message) {

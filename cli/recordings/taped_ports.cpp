@@ -314,7 +314,7 @@ void unpack_envelope(std::string_view bytes, envelope& message) {
     message.link_from = node();
     message.link_to = node();
     message.partition_key = fields.number();
-    message.relays = static_cast<std::uint8_t>(fields.number());
+    message.relays = static_cast<std::uint16_t>(fields.number());
     message.ordinal = fields.number();
     message.correlation = fields.number();
     message.timer.value = fields.number();

@@ -181,7 +181,7 @@ void live_node::relay(envelope_ptr&& message) {
     if (!hop || (discovers_routes && hop == message->link_from))
         return await_route(std::move(message));
     const std::size_t limit = std::max<std::size_t>(options.relays_max, overlay->relays_most());
-    if (message->relays >= std::min<std::size_t>(limit, UINT8_MAX)) {
+    if (message->relays >= std::min<std::size_t>(limit, UINT16_MAX)) {
         if (discovers_routes && routes) routes->forget(message->destination.node);
         return lose(*message, "relayed too often");
     }

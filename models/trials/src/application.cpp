@@ -457,6 +457,10 @@ result<settings> settings_of(const application& application,
     return config;
 }
 
+queue_limits limits_in(const settings& config) {
+    return *parse_limits(config.value("limits"), config.number("seed"));
+}
+
 result<settings> deployed_settings_of(const application& application,
                                       const std::map<std::string, std::string>& parameters) {
     if (application.outside_nodes)

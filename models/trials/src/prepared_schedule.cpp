@@ -3,6 +3,7 @@
 #include <partita/faults/kind.hpp>
 #include <partita/runtime/overlay_change.hpp>
 #include <partita/trials/chosen_overlay.hpp>
+#include <partita/trials/deployment.hpp>
 #include <partita/trials/file_patterns.hpp>
 
 #include <algorithm>
@@ -212,7 +213,7 @@ result<prepared_schedule> prepare(const application& application, const schedule
     output.latency = *parse_latency(output.settings.value("latency"));
     output.link = link_of(output.settings);
     output.seed = output.settings.number("seed");
-    output.limits = *parse_limits(output.settings.value("limits"), output.seed);
+    output.limits = limits_in(output.settings);
     // As on real nodes, so that the queue of a relay holds several windows.
     output.limits.window = output.limits.within(output.link.queue_bytes_max).window;
     output.refused = refused_excuses::in(input.application);

@@ -338,7 +338,7 @@ void connection::on_message(const incoming_frame& frame) {
     message->is_reply = header.is_reply;
     message->is_copy = header.is_copy;
     message->is_paced = header.is_paced;
-    message->relays = static_cast<decltype(message->relays)>(header.hops);
+    message->relays = header.hops;
     message->link_from = peer_id;
     message->link_to = self_id_;
     owner_->received(*this, std::move(message));

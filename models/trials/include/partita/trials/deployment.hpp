@@ -3,6 +3,7 @@
 #include <map>
 #include <string>
 
+#include <partita/runtime/queue_limits.hpp>
 #include <partita/trials/application.hpp>
 
 /// Applications on nodes with externally assigned names: pods, hosts, containers.
@@ -15,5 +16,8 @@ namespace partita {
 /// set has the value parameter::deployed, if it has one.
 [[nodiscard]] result<settings> deployed_settings_of(
     const application&, const std::map<std::string, std::string>& parameters);
+
+/// The parameter `limits`.
+[[nodiscard]] queue_limits limits_in(const settings&);
 
 }  // namespace partita

@@ -34,7 +34,7 @@ struct envelope {
     /// The current hop. Differs from source and destination if the message is relayed.
     node_id link_from;
     node_id link_to;
-    std::uint8_t relays = 0;  ///< how many nodes have relayed it
+    std::uint16_t relays = 0;  ///< how many nodes have relayed it
     /// Sequence number, from 1, per type, source node, destination node and channel. Identifies the
     /// message in a way that survives program edits. 0 for local messages.
     std::uint64_t ordinal = 0;
