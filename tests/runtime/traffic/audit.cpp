@@ -156,6 +156,9 @@ class flow_audit {
         // A crash loses the mailbox of a fiber.
         if (plan_.reader != reader::handler) until = last_crash(receiver).value_or(until);
         if (is_reliable() || !facts_.is_disturbed) return until;
+        // A crash ends a subscription, and the new one takes effect when it has reached a peer.
+        if (plan_.method == method::publish && has_crashed(receiver))
+            return later(facts_.last_fault, repair);
         const time_point forgotten =
             facts_.has_room ? facts_.last_fault - repair : later(facts_.last_fault, repair);
         return std::max(until, forgotten);
