@@ -30,7 +30,7 @@ def draw_names(chance, count):
 
 def draw_world(chance, overlay, has_small_limits, is_short):
     # A partial view holds all of a few nodes, so that they would need no relay.
-    count = chance.randint(3, 5) if overlay in OVERLAYS[:5] else chance.randint(4, 9)
+    count = chance.randint(3, 5) + (0 if overlay in OVERLAYS[:5] else 2 if is_short else 4)
     world = {"overlay": overlay,
              "nodes": ",".join(draw_names(chance, count)),
              "latency": chance.choice(["1ms", "uniform:1ms..20ms", "exponential:1ms+4ms"])}
@@ -42,7 +42,7 @@ def draw_world(chance, overlay, has_small_limits, is_short):
             world["queue"] = chance.choice(["2KB", "16KB", "256KB"])
     # Short flows exceed small limits, and leave time for more trials.
     if has_small_limits or is_short:
-        world["count_max"] = 150
+        world["count_max"] = 41 if is_short else 150
     return world
 
 
@@ -68,7 +68,7 @@ def search(options, overlay):
         for name, value in world.items():
             words += ["--set", f"{name}={value}"]
         if options.short:
-            words += ["--trials", str(SHORT_TRIALS), "--jobs", "1"]
+            words += ["--trials", str(SHORT_TRIALS), "--commands", "5", "--jobs", "1"]
         else:
             words += ["--budget", f"{min(WORLD_SECONDS, options.seconds)}s", "--trials", "1000000"]
         code, report, peak = explore(words)
