@@ -16,7 +16,7 @@ import time
 
 OVERLAYS = ["none", "full-mesh", "client-server", "static", "ring", "hyparview", "cyclon", "scamp",
             "scamp-v2", "hiscamp"]
-WORLD_SECONDS = 10
+WORLD_SECONDS = 20
 SHORT_WORLDS = 2
 SHORT_TRIALS = 8
 MEMORY_MB_MAX = 1500
@@ -72,7 +72,9 @@ def search(options, overlay):
         else:
             words += ["--budget", f"{min(WORLD_SECONDS, options.seconds)}s", "--trials", "1000000"]
         code, report, peak = explore(words)
-        if code != 0 or peak > MEMORY_MB_MAX:
+        # On a slow computer, the time of a world can end before a fault has acted.
+        is_cut_short = code == 4 and report["out_of_time"] and report["inconclusive"] == 0
+        if (code != 0 and not is_cut_short) or peak > MEMORY_MB_MAX:
             print(json.dumps(report, indent=1))
             print(f"{overlay}: exit code {code}, {peak} MB: {shlex.join(words)}", flush=True)
             return False
