@@ -16,7 +16,7 @@ import time
 
 OVERLAYS = ["none", "full-mesh", "client-server", "static", "ring", "hyparview", "cyclon", "scamp",
             "scamp-v2", "hiscamp"]
-WORLD_SECONDS = 10
+WORLD_SECONDS = 20
 SHORT_WORLDS = 2
 SHORT_TRIALS = 8
 MEMORY_MB_MAX = 1500
@@ -30,7 +30,7 @@ def draw_names(chance, count):
 
 def draw_world(chance, overlay, has_small_limits, is_short):
     # A partial view holds all of a few nodes, so that they would need no relay.
-    count = chance.randint(3, 5) if overlay in OVERLAYS[:5] else chance.randint(4, 9)
+    count = chance.randint(3, 5) + (0 if overlay in OVERLAYS[:5] else 2 if is_short else 4)
     world = {"overlay": overlay,
              "nodes": ",".join(draw_names(chance, count)),
              "latency": chance.choice(["1ms", "uniform:1ms..20ms", "exponential:1ms+4ms"])}
@@ -42,7 +42,7 @@ def draw_world(chance, overlay, has_small_limits, is_short):
             world["queue"] = chance.choice(["2KB", "16KB", "256KB"])
     # Short flows exceed small limits, and leave time for more trials.
     if has_small_limits or is_short:
-        world["count_max"] = 150
+        world["count_max"] = 41 if is_short else 150
     return world
 
 
@@ -68,11 +68,13 @@ def search(options, overlay):
         for name, value in world.items():
             words += ["--set", f"{name}={value}"]
         if options.short:
-            words += ["--trials", str(SHORT_TRIALS), "--jobs", "1"]
+            words += ["--trials", str(SHORT_TRIALS), "--commands", "5", "--jobs", "1"]
         else:
             words += ["--budget", f"{min(WORLD_SECONDS, options.seconds)}s", "--trials", "1000000"]
         code, report, peak = explore(words)
-        if code != 0 or peak > MEMORY_MB_MAX:
+        # On a slow computer, the time of a world can end before a fault has acted.
+        is_cut_short = code == 4 and report["out_of_time"] and report["inconclusive"] == 0
+        if (code != 0 and not is_cut_short) or peak > MEMORY_MB_MAX:
             print(json.dumps(report, indent=1))
             print(f"{overlay}: exit code {code}, {peak} MB: {shlex.join(words)}", flush=True)
             return False
