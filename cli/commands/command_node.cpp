@@ -183,6 +183,23 @@ bool stop_actors(socket_node& here, node_host& host, std::size_t threads, time_p
     return poll_until(deadline, [&] { return std::count(done->begin(), done->end(), false) == 0; });
 }
 
+/// Whether all threads have answered by the deadline that they have no message left to send.
+bool has_sent_all(socket_node& here, std::size_t threads, time_point deadline) {
+    struct answers {
+        std::atomic<std::size_t> threads = 0;
+        std::atomic<std::uint64_t> messages = 0;
+    };
+    const auto sum = std::make_shared<answers>();
+    for (std::size_t thread = 0; thread < threads; ++thread) {
+        here.post_to(thread, [sum](node& local) {
+            sum->messages += static_cast<running_node&>(local).messages_pending();
+            ++sum->threads;
+        });
+    }
+    return poll_until(deadline, [&] { return sum->threads == threads; }) && sum->messages == 0 &&
+           here.count().queued_bytes == 0;
+}
+
 /// Refuses new commands and waits for the running ones, stops the supervisors, and sends the queued
 /// messages. Logs each stage that runs out of time.
 void drain(socket_node& here, node_host& host, const node_arguments& args) {
@@ -207,7 +224,7 @@ void drain(socket_node& here, node_host& host, const node_arguments& args) {
     expect(stop_actors(here, host, args.node.threads, deadline), "the supervisors");
     // A thread counts the messages of its last handler as queued when its turn ends.
     std::this_thread::sleep_for(std::max<duration>(grace_end - steady_now(), 20ms));
-    expect(poll_until(deadline, [&] { return here.count().queued_bytes == 0; }),
+    expect(poll_until(deadline, [&] { return has_sent_all(here, args.node.threads, deadline); }),
            "the queued messages");
 }
 

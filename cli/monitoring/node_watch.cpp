@@ -20,11 +20,18 @@ event_id node_watch::record(const trace_event& event) {
 
 // ---- handlers ----------------------------------------------------------------------------------
 
+/// The runtime handles some messages itself, and their events have the address that was sent.
+bool node_watch::is_of_actor(const trace_event& event) const {
+    return !event.actor.is_named() && event.actor.ordinal() != 0 &&
+           event.actor.thread() < threads_.size();
+}
+
 void node_watch::follow(const trace_event& event, event_id id) {
     using enum event_kind;
     constexpr auto relaxed = std::memory_order_relaxed;
     if (event.kind != deliver && event.kind != fire && event.kind != spawn && event.kind != exit)
         return;
+    if (!is_of_actor(event)) return;
     thread_activity& thread = threads_.at(event.actor.thread());
     if (event.kind == exit || (event.kind == spawn && !event.text.empty())) {
         const std::lock_guard guard(thread.mutex);
@@ -58,7 +65,7 @@ std::string node_watch::thread_activity::text() {
 }
 
 std::string node_watch::place_of_failure(const trace_event& event) {
-    if (!event.actor.valid() || event.actor.is_named()) return {};
+    if (!is_of_actor(event)) return {};
     thread_activity& thread = threads_.at(event.actor.thread());
     if (thread.actor == event.actor.local) return " (" + thread.text() + ")";
     return " (in " + thread.name_of(event.actor.local) +

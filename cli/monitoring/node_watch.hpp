@@ -65,6 +65,7 @@ class node_watch final : public observer {
         [[nodiscard]] std::string text();
     };
 
+    [[nodiscard]] bool is_of_actor(const trace_event&) const;
     void follow(const trace_event&, event_id);
     [[nodiscard]] std::string place_of_failure(const trace_event&);
     [[nodiscard]] event_id store(const trace_event&);

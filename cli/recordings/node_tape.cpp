@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -167,9 +168,13 @@ void tape_writer::open_locked() {
     // It has the application's messages and stored values, so only the owner may read it.
     file_ = ::open(path_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
     if (file_ < 0) throw failure("--record " + path_ + ": cannot write: " + last_system_error());
-    if (::flock(file_, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) return;
-    ::close(file_);
-    throw failure("--record " + path_ + ": another node is writing this file");
+    const auto refuse = [this](const std::string& reason) {
+        ::close(file_);
+        throw failure("--record " + path_ + ": " + reason);
+    };
+    if (::flock(file_, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+        refuse("another node is writing this file");
+    if (::fchmod(file_, 0600) != 0) refuse("cannot make it private: " + last_system_error());
 }
 
 void tape_writer::add(const tape_item& item) {

@@ -1,5 +1,8 @@
 #include <cli/recordings/taped_ports.hpp>
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <array>
 #include <set>
@@ -63,8 +66,18 @@ Result taped_disk_call(port_tape& tape, const Body& body) {
 
 class taped_file final : public disk_file {
    public:
-    taped_file(port_tape& tape, std::unique_ptr<disk_file> actual)
-        : tape_(tape), actual_(std::move(actual)) {}
+    /// SQLite takes no locks on such a file, so it is locked as a whole against other programs.
+    taped_file(port_tape& tape, std::unique_ptr<disk_file> actual, const std::string& path)
+        : tape_(tape),
+          actual_(std::move(actual)),
+          lock_(path.empty() ? -1 : ::open(path.c_str(), O_RDWR | O_CLOEXEC)) {
+        struct flock whole {};
+        whole.l_type = F_WRLCK;
+        if (lock_ >= 0) (void)::fcntl(lock_, F_OFD_SETLK, &whole);
+    }
+    ~taped_file() override {
+        if (lock_ >= 0) ::close(lock_);
+    }
 
     disk_result<std::size_t> read(std::uint64_t offset, std::span<std::byte> buffer) override {
         const auto content = taped_disk_call(tape_, [&] {
@@ -93,6 +106,7 @@ class taped_file final : public disk_file {
    private:
     port_tape& tape_;
     std::unique_ptr<disk_file> actual_;
+    int lock_;
 };
 
 /// Tapes what is read, so a recording needs no copy of the initial storage.
@@ -133,7 +147,9 @@ class taped_storage final : public storage_port, private file_port {
             });
         });
         if (!status) return tl::unexpected(status.error());
-        return std::make_unique<taped_file>(tape_, std::move(file));
+        const std::string folder(file ? files_->directory() : std::string_view());
+        return std::make_unique<taped_file>(tape_, std::move(file),
+                                            folder.empty() ? "" : folder + "/" + std::string(name));
     }
     disk_result<void> rename(std::string_view from, std::string_view to) override {
         return taped_disk_call(tape_, [&] { return files_->rename(from, to); });
@@ -147,10 +163,7 @@ class taped_storage final : public storage_port, private file_port {
     disk_result<void> sync_names() override {
         return taped_disk_call(tape_, [&] { return files_->sync_names(); });
     }
-    /// Empty in a replay, which must not touch the node's files.
-    [[nodiscard]] std::string_view directory() const override {
-        return files_ != nullptr ? files_->directory() : std::string_view();
-    }
+    // There is no directory(): the reads of SQLite must pass through the tape too.
 
     port_tape& tape_;
     const ports& actual_;

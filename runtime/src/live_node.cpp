@@ -67,11 +67,7 @@ void live_node::drop(const envelope& message, std::string_view reason) const {
 
 void live_node::lose(const envelope& message, std::string_view reason, std::uint32_t tries) {
     drop(message, reason);
-    const bool is_repeated = message.delivery && message.delivery->version == 0;
-    // Overlays and layers repeat their own messages too.
-    if (stopping || is_repeated || is_runtime_address(message.source) ||
-        message.channel == membership_channel || message.is_letter)
-        return;
+    if (stopping || !is_last_copy(message)) return;
     const std::string type(message.type->name);
     if (options.on_loss) {
         options.on_loss(

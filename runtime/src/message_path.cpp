@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <partita/runtime/detail/delivery_stamp.hpp>
+#include <partita/runtime/membership.hpp>
 #include <partita/runtime/prefetch.hpp>
 
 #include "broadcast/broadcast_layer.hpp"
@@ -308,6 +309,19 @@ void live_node::pass_receive_hooks(envelope_ptr&& message) {
 bool is_timer_of_actor(const envelope& timer) {
     return timer.is_timer && (timer.destination.is_named() || timer.destination.ordinal() != 0) &&
            (timer.type == nullptr || *timer.type != message_type_of<written>);
+}
+
+bool is_last_copy(const envelope& message) {
+    const bool is_repeated = message.delivery && message.delivery->version == 0;
+    return !is_repeated && !detail::is_runtime_address(message.source) &&
+           message.channel != membership_channel && !message.is_letter;
+}
+
+std::uint64_t running_node::messages_pending() const {
+    const auto& self = static_cast<const detail::live_node&>(*this);
+    return (self.delivery ? self.delivery->messages_pending() : 0) +
+           (self.broadcast ? self.broadcast->messages_pending() : 0) +
+           (self.routes ? self.routes->messages_pending() : 0);
 }
 
 void running_node::deliver(envelope_ptr message) {

@@ -74,6 +74,10 @@ void start_actors(node& here, const settings&) {
         "last", supervision{.children = {child_supervisor("inner", {.children = {keeper_of("d")}}),
                                          keeper_of("e")}});
     here.spawn<offloader>("offloader");
+    here.spawn_fiber("counter", [](fiber_context& self) {
+        for (int count = 1; self.receive<order>(); ++count)
+            std::cerr << "counted " + std::to_string(count) + "\n";
+    });
     if (here.threads() > 1)
         here.on_thread(1, [](node& other) { other.spawn<server<keeper>>("f", "f"); });
 }
@@ -98,11 +102,21 @@ response run_mix(fiber_context& self, const command&) {
                         std::to_string(self.now().time_since_epoch().count()));
 }
 
+/// Sends reliable messages of 1 MB without waiting for their acknowledgements.
+response run_flood(fiber_context& self, const command& line) {
+    for (int each = 0; each < 40; ++each) {
+        self.send(actor_id::named(node_id(line.word(0)), "counter"),
+                  order{std::string(1'000'000, 'x')}, {.reliable = true});
+    }
+    return response::ok("sent");
+}
+
 application_builder service(std::string_view name) {
     return define_application(name)
         .nodes({.least = 1, .most = 3, .usual = 2})
         .on_start(start_actors)
         .command({.usage = "tell ACTOR WORD [NODE]", .run = run_tell})
+        .command({.usage = "flood NODE", .run = run_flood})
         .command({.usage = "mix", .run = run_mix})
         .workload({"n1 tell offloader x n2", "n2 tell a x n1"});
 }
@@ -263,6 +277,21 @@ TEST(node_stop, stops_top_level_actors_newest_first_on_all_threads) {
     EXPECT_EQ(n1.ask("tell a one"), "nothing");
     expect_output(n1.end(SIGTERM), 0, {"stop f\nstop e\nstop d\nstop c\nstop b\nstop a\n"});
     EXPECT_EQ(service_node(here, "n1", "").ask("tell a two"), "one");
+}
+
+TEST(node_stop, waits_until_its_reliable_messages_are_acknowledged) {
+    const test_directory here;
+    const service_node n1(here, "n1", "--drain 1h");
+    const service_node n2(here, "n2", "--join " + n1.address);
+    n1.expect_log("n2 joined");
+    EXPECT_EQ(n1.ask("tell a one n2"), "nothing");
+    n2.process->signal(SIGSTOP);
+    EXPECT_EQ(n1.ask("flood n2"), "sent");
+    n1.process->signal(SIGTERM);
+    n1.expect_log("stop a");
+    n2.process->signal(SIGCONT);
+    expect_output(n1.process->end(), 0, {});
+    n2.expect_log("counted 40");
 }
 
 TEST(blocked_handler, is_named_in_the_log_and_stops_neither_health_nor_the_exit) {

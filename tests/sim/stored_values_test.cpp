@@ -21,6 +21,8 @@ namespace stored_values_test {
 struct colour {
     std::string name = "red";
 };
+/// Has one too, which is derived from that of a number.
+enum class shade : std::int32_t { light, dark };
 
 }  // namespace stored_values_test
 
@@ -32,6 +34,13 @@ struct partita::wire<stored_values_test::colour> {
         return wire<std::string>::read(reader, value.name);
     }
     static void print(std::string& out, const colour& value) { out += value.name; }
+};
+
+template <>
+struct partita::wire<stored_values_test::shade> : wire<std::uint8_t> {
+    static void write(payload& out, stored_values_test::shade value) {
+        encode(out, static_cast<std::uint8_t>(value));
+    }
 };
 
 namespace stored_values_test {
@@ -206,6 +215,14 @@ TEST(layouts, that_are_damaged_do_not_crash_their_reader) {
                                                       &value}) != detail::decoding::done;
     }
     EXPECT_GT(refusals, own.encoding.size() * 7);
+}
+
+TEST(vectors_of_numbers, do_not_bypass_the_encoding_of_an_enumeration) {
+    payload shades;
+    payload numbers;
+    encode(shades, std::vector{shade::light, shade::dark});
+    encode(numbers, std::vector<std::uint8_t>{0, 1});
+    EXPECT_EQ(chars_of(shades.bytes()), chars_of(numbers.bytes()));
 }
 
 TEST(vectors_of_numbers, have_the_encoding_of_their_elements) {

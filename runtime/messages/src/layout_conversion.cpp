@@ -46,7 +46,10 @@ class layout_converter {
         const message_layout& own;
     };
     layout_converter(layout_pair layouts, std::span<const std::byte> bytes, payload& out)
-        : layouts_(layouts), rest_(bytes), out_(out) {}
+        : layouts_(layouts),
+          rest_(bytes),
+          out_(out),
+          output_bytes_max_(std::max<std::size_t>(256 << 20, 16 * bytes.size())) {}
 
     [[nodiscard]] decoding convert_all() {
         const layout_node& written = layouts_.written.nodes.front();
@@ -156,6 +159,7 @@ class layout_converter {
     [[nodiscard]] bool append_defaults(const layout_node& own, std::size_t first,
                                        std::size_t depth) {
         if (first >= own.parts.size()) return true;
+        if (out_.size() > output_bytes_max_) return false;
         payload defaults;
         own.write_default(defaults);
         payload skipped;
@@ -170,7 +174,8 @@ class layout_converter {
     layout_pair layouts_;
     std::span<const std::byte> rest_;
     payload& out_;
-    bool is_blocked_ = false;  // by an unknown field whose encoding is opaque
+    std::size_t output_bytes_max_;  // default values can be much larger than their input
+    bool is_blocked_ = false;       // by an unknown field whose encoding is opaque
 };
 
 decoding read_target(wire_reader reader, const decoding_target& target) {

@@ -121,6 +121,8 @@ void node_thread::run(const std::function<void(node&)>& start) {
     inbound_.abandon_all();
     outbound_.close_all();
     report_lost();  // a stopped node would not count them
+    if (const std::uint64_t count = node_->messages_pending(); count != 0)
+        group_.count_loss("node stopped", "unsent or unacknowledged", count);
     node_->stop();
     while (environment_.lingering != 0) io_.run_one();
     node_.reset();

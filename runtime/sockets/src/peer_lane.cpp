@@ -24,6 +24,15 @@ bool is_numeric(const std::string& address) {
     return parts && !error;
 }
 
+/// A relay can get a monotonic message after a newer one.
+bool is_replaced(const envelope& waiting, const envelope& next) {
+    const auto version_of = [](const envelope& it) {
+        return it.delivery ? it.delivery->version : 0;
+    };
+    return queue_gate::subject_of(waiting) == queue_gate::subject_of(next) &&
+           version_of(waiting) <= version_of(next);
+}
+
 }  // namespace
 
 peer_lane::peer_lane(peer_link& link, node_thread& thread, channel route, std::uint32_t index)
@@ -34,7 +43,8 @@ peer_lane::peer_lane(peer_link& link, node_thread& thread, channel route, std::u
       options_(group_.channels->of(route)),
       index_(index),
       resolver_(thread.io()),
-      timer_(thread.io()) {}
+      timer_(thread.io()),
+      expiry_(thread.io()) {}
 
 // ---- dialling ----------------------------------------------------------------------------------
 
@@ -171,15 +181,12 @@ void peer_lane::fail_dial(const std::string& reason, connection::ending cause) {
     if (!is_own || !is_numeric(link_.spec_.address)) back_off();
 }
 
-/// Drops the messages that have waited too long, and plans the next attempt.
+/// Plans the next attempt.
 void peer_lane::back_off() {
     if (!is_idle()) return;
     const socket_timing& timing = group_.options.timing;
     const bool is_down = !group_.down_reason(link_.spec_.id).empty();
     if (is_down) link_.drop_datagrams();
-    drop_waiting("no connection", [&, now = thread_.clock()](const auto& it) {
-        return now - it.since >= group_.options.limits.queue_time_max;
-    });
     const auto backoff = timing.reconnect_least * (1LL << std::min(failures_++, 20U));
     dial_after(thread_.outbound().jittered(std::min<duration>(backoff, timing.reconnect_most)));
     // The peer may still be at the other address.
@@ -342,7 +349,7 @@ void peer_lane::send(envelope_ptr message) {
     const time_point now = options_.monotonic ? thread_.clock() : time_point{};
     const auto answer = gate_.offer(options_, fill(), *message, weight_of(*message), now);
     if (answer == queue_gate::answer::is_full) return thread_.lose(*message, queue_gate::full);
-    if (newest_ && queue_gate::subject_of(*newest_) == queue_gate::subject_of(*message))
+    if (newest_ && is_replaced(*newest_, *message))
         thread_.drop_obsolete(*std::exchange(newest_, nullptr));
     if (newest_) pass_on_accepted(std::move(newest_));
     if (answer == queue_gate::answer::replaces) {
@@ -363,7 +370,21 @@ envelope_ptr peer_lane::pass_on(envelope_ptr message) {
     }
     waiting_weight_ += weight_of(*message);
     waiting_.push_back({std::move(message), thread_.clock()});
+    if (waiting_.size() == 1) plan_expiry();
     return nullptr;
+}
+
+/// Looks ten times within the limit, so that a stream of messages takes few scans.
+void peer_lane::plan_expiry() {
+    const duration limit = group_.options.limits.queue_time_max;
+    expiry_.expires_after(std::max<duration>(limit / 10, std::chrono::milliseconds(1)));
+    expiry_.async_wait([this, is_alive = is_alive_, limit](const boost::system::error_code& error) {
+        if (error || !*is_alive) return;
+        drop_waiting("no connection", [limit, now = thread_.clock()](const auto& it) {
+            return now - it.since >= limit;
+        });
+        if (!waiting_.empty()) plan_expiry();
+    });
 }
 
 void peer_lane::pass_on_accepted(envelope_ptr message) {

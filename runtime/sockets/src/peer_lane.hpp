@@ -101,6 +101,7 @@ class peer_lane final : public connection::owner {
     [[nodiscard]] envelope_ptr pass_on(envelope_ptr);
     void pass_on_accepted(envelope_ptr);
     void drop_waiting(std::string_view reason, const std::function<bool(const waiting_envelope&)>&);
+    void plan_expiry();
     void publish_fill();
 
     peer_link& link_;
@@ -130,6 +131,7 @@ class peer_lane final : public connection::owner {
 
     tcp::resolver resolver_;
     boost::asio::steady_timer timer_;
+    boost::asio::steady_timer expiry_;       // of waiting_
     std::uint64_t dialled_incarnation_ = 0;  // of the peer; 0: unknown
     std::uint64_t attempt_ = 0;              // results of older attempts are ignored
     unsigned failures_ = 0;                  // in a row

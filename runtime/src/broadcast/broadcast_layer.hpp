@@ -31,6 +31,7 @@ class broadcast_layer {
     /// Ends the subscriptions of the actor.
     void ended(actor_id);
     /// See live_node::has_room.
+    [[nodiscard]] std::uint64_t messages_pending() const { return pacer_.messages_pending(); }
     [[nodiscard]] bool has_room(actor_id address);
     /// Handles a message to the node itself. Requires: is_own().
     void take(const envelope&);

@@ -60,6 +60,12 @@ bool broadcast_pacer::has_room(actor_id address) const {
            it->second <= std::min(limits.window, limits.unacknowledged) / 2;
 }
 
+std::uint64_t broadcast_pacer::messages_pending() const {
+    std::uint64_t count = 0;
+    for (const auto& [id, each] : own_) count += each.waiting.size();
+    return count;
+}
+
 void broadcast_pacer::count_waiting(const own_stream& stream, std::uint64_t weight, bool is_added) {
     const std::uint64_t key = topic_address(home_.id, stream.first.topic).local;
     std::uint64_t& bytes = waiting_by_topic_[key];

@@ -53,6 +53,7 @@ class broadcast_pacer {
     }
     /// Whether a fiber may go on: with a topic_address(), or with the node's own for all topics.
     [[nodiscard]] bool has_room(actor_id address) const;
+    [[nodiscard]] std::uint64_t messages_pending() const;
 
     void hear(node_id sender, const backlog_question&);
     void hear(node_id sender, const backlog_answer&);

@@ -33,6 +33,7 @@ class delivery_layer {
     void reconnected(node_id, std::uint64_t incarnation);
     /// See running_node::live_on.
     void live_on(std::uint64_t incarnation);
+    [[nodiscard]] std::uint64_t messages_pending() const { return outstanding_.size(); }
 
    private:
     struct answer {

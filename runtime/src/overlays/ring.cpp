@@ -173,7 +173,7 @@ class ring final : public overlay {
             store(claim);
             return true;
         }
-        const bool is_removed = claim.is_removal && claim.incarnation == incarnation_;
+        const bool is_removed = claim.is_removal && claim.incarnation >= incarnation_;
         const bool is_true = claim.left ? has_left() : !has_left() && claim.node == self_;
         store(is_removed || is_true ? claim : ring_record{self_, claim.epoch + 1, has_left()});
         return false;

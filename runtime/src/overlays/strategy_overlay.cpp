@@ -252,7 +252,7 @@ class strategy_overlay final : public overlay {
 
     void on_removal(member_removal notice, node_id sender, overlay_actions& out) {
         const bool is_own = notice.who == self_.id;
-        if (is_own && notice.incarnation != strategy_->incarnation_) return;
+        if (is_own && notice.incarnation < strategy_->incarnation_) return;
         const auto is_same = [&](const auto& each) { return each.notice.number == notice.number; };
         if (std::ranges::any_of(removals_, is_same) || notice.hops++ > relays_most()) return;
         notice.incarnation = std::max(notice.incarnation, incarnation_of(notice.who));

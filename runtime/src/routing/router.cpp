@@ -126,6 +126,14 @@ void router::end_search(node_id target, bool has_route) {
     }
 }
 
+std::uint64_t router::messages_pending() const {
+    std::uint64_t count = 0;
+    for (const auto& [target, each] : searches_) {
+        for (const envelope_ptr& message : each.waiting) count += is_last_copy(*message) ? 1 : 0;
+    }
+    return count;
+}
+
 void router::drop_in_crash() {
     // A send hook may crash the node while a search is being used.
     for (auto& [target, state] : searches_) {

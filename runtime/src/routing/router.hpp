@@ -62,6 +62,7 @@ class router {
     [[nodiscard]] static bool is_own(const envelope&);
     /// Records all queued messages as lost in a crash.
     void drop_in_crash();
+    [[nodiscard]] std::uint64_t messages_pending() const;
 
    private:
     struct search {

@@ -59,6 +59,9 @@ inline constexpr std::string_view nobody_asks = "nobody asked for it";
 /// False for messages, timers of the runtime and receipts of the disk.
 [[nodiscard]] bool is_timer_of_actor(const envelope&);
 
+/// False for a message that the runtime repeats or replaces, so that its loss is no news.
+[[nodiscard]] bool is_last_copy(const envelope&);
+
 /// Sees the messages and timers of a node before its hooks and actors do.
 class event_gate {
    public:
@@ -124,6 +127,8 @@ class running_node : public node {
     void lose(const envelope&, std::string_view reason);
     /// The weight of the messages in the mailboxes of this thread's fibers.
     [[nodiscard]] std::uint64_t mailbox_bytes() const;
+    /// The messages of this thread that wait for an acknowledgement, a window or a route.
+    [[nodiscard]] std::uint64_t messages_pending() const;
     /// From the transport: the peer is connected on all declared channels, at either side's
     /// request. `role` is as advertised. `address` is the one passed to connect() if the peer was
     /// dialled, otherwise as advertised.

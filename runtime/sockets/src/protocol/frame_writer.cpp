@@ -8,6 +8,7 @@
 #include <utility>
 
 #include <partita/runtime/queue_limits.hpp>
+#include <partita/runtime/running_node.hpp>
 #include <partita/runtime/wire.hpp>
 
 #include <partita/runtime/detail/delivery_stamp.hpp>
@@ -119,6 +120,7 @@ envelope_ptr frame_writer::message(send_queue& queue, envelope_ptr item) {
     if (item->type != last_type_) announce(queue, *item->type);
     if (item->source.node != last_node_) announce(queue, item->source.node);
     if (item->delivery && item->delivery->tree) announce(queue, item->delivery->tree->origin.node);
+    const bool is_counted = is_last_copy(*item);
     const std::uint64_t weight = weight_of(*item);
     frame_header header;
     header.kind = frame_kind::message;
@@ -144,7 +146,7 @@ envelope_ptr frame_writer::message(send_queue& queue, envelope_ptr item) {
         queue.append(std::span(pieces).subspan(1), std::move(item));
     }
     std::memcpy(buffer.data(), encode(header).data(), frame_header_bytes);
-    queue.end_message(weight);
+    queue.end_message(weight, is_counted);
     return nullptr;
 }
 

@@ -28,10 +28,10 @@ class send_queue {
     [[nodiscard]] std::size_t bytes() const { return bytes_; }
     /// A small message counts until all of its chunk is written.
     [[nodiscard]] const load& unsent() const { return unsent_; }
-    /// The bytes that were appended last end a message.
-    void end_message(std::uint64_t weight) {
+    /// The bytes that were appended last end a message. Only a last copy counts in `messages`.
+    void end_message(std::uint64_t weight, bool is_last_copy) {
         for (load* const each : {&unsent_, &segments_.back().content}) {
-            ++each->messages;
+            each->messages += is_last_copy ? 1 : 0;
             each->weight += weight;
         }
     }

@@ -121,7 +121,8 @@ std::vector<std::int64_t> version_of(const tls_options& files) {
 struct tls_context::credentials {
     tls_options files;
     std::mutex mutex;                   // guards the members after it
-    std::vector<std::int64_t> version;  // before the files were last read
+    std::vector<std::int64_t> version;  // before the files in use were read
+    std::vector<std::int64_t> refused;  // the last one that was logged as unreadable
     std::shared_ptr<SSL_CTX> context;
 };
 
@@ -149,9 +150,13 @@ std::optional<std::string> tls_context::renew() const {
     credentials& own = *credentials_;
     const std::lock_guard guard(own.mutex);
     const std::vector<std::int64_t> version = version_of(own.files);
-    if (std::exchange(own.version, version) == version) return std::nullopt;
+    if (own.version == version) return std::nullopt;
     auto context = read_context(own.files);
-    if (!context) return "TLS keeps the previous certificate: " + context.error().message;
+    if (!context) {
+        if (std::exchange(own.refused, version) == version) return std::nullopt;
+        return "TLS keeps the previous certificate: " + context.error().message;
+    }
+    own.version = version;
     own.context = std::move(*context);
     return "TLS uses the renewed files: " + own.files.certificate_file;
 }

@@ -115,10 +115,11 @@ void append_scalar(std::string& out, std::uint64_t);
 void append_scalar(std::string& out, double);
 void append_quoted(std::string& out, std::string_view);
 
-/// Marks the encodings of this file. The bytes of any other are opaque.
+/// Marks the encodings of this file. The bytes of any other are opaque, even if it derives from one.
+template <typename T>
 struct standard_wire {};
 template <typename T>
-concept has_standard_wire = std::is_base_of_v<standard_wire, wire<T>>;
+concept has_standard_wire = std::is_base_of_v<standard_wire<T>, wire<T>>;
 
 /// Its bytes in memory are its encoding, and all values of these bytes are valid.
 template <typename T, bool = std::is_enum_v<T>>
@@ -131,7 +132,8 @@ inline constexpr bool is_plain<T, true> =
 }  // namespace detail
 
 template <typename T>
-requires(std::is_integral_v<T> && !std::is_same_v<T, bool>) struct wire<T> : detail::standard_wire {
+requires(std::is_integral_v<T> && !std::is_same_v<T, bool>) struct wire<T>
+    : detail::standard_wire<T> {
     static void write(payload& out, T value) {
         const auto bits = detail::little_endian(static_cast<std::make_unsigned_t<T>>(value));
         out.append(&bits, sizeof bits);
@@ -149,7 +151,7 @@ requires(std::is_integral_v<T> && !std::is_same_v<T, bool>) struct wire<T> : det
 };
 
 template <>
-struct wire<bool> : detail::standard_wire {
+struct wire<bool> : detail::standard_wire<bool> {
     static void write(payload& out, bool value) { wire<std::uint8_t>::write(out, value ? 1 : 0); }
     static bool read(wire_reader& reader, bool& value) {
         std::uint8_t byte = 0;
@@ -162,7 +164,7 @@ struct wire<bool> : detail::standard_wire {
 
 template <typename T>
 requires std::is_enum_v<T>
-struct wire<T> : detail::standard_wire {
+struct wire<T> : detail::standard_wire<T> {
     using base = std::underlying_type_t<T>;
     static void write(payload& out, T value) { wire<base>::write(out, static_cast<base>(value)); }
     static bool read(wire_reader& reader, T& value) {
@@ -178,7 +180,7 @@ struct wire<T> : detail::standard_wire {
 
 template <typename T>
 requires std::is_floating_point_v<T>
-struct wire<T> : detail::standard_wire {
+struct wire<T> : detail::standard_wire<T> {
     using bits_type = std::conditional_t<sizeof(T) == 4, std::uint32_t, std::uint64_t>;
     static_assert(sizeof(T) == sizeof(bits_type), "float and double travel; long double does not");
     static void write(payload& out, T value) {
@@ -196,7 +198,7 @@ struct wire<T> : detail::standard_wire {
 };
 
 template <>
-struct wire<std::string> : detail::standard_wire {
+struct wire<std::string> : detail::standard_wire<std::string> {
     static void write(payload& out, const std::string& value) {
         wire<std::uint32_t>::write(out, static_cast<std::uint32_t>(value.size()));
         out.append(value.data(), value.size());
@@ -213,7 +215,7 @@ struct wire<std::string> : detail::standard_wire {
 };
 
 template <>
-struct wire<blob> : detail::standard_wire {
+struct wire<blob> : detail::standard_wire<blob> {
     static void write(payload& out, const blob& value) {
         wire<std::uint32_t>::write(out, static_cast<std::uint32_t>(value.size()));
         out.append(value);
@@ -227,7 +229,8 @@ struct wire<blob> : detail::standard_wire {
 };
 
 template <typename Rep, typename Period>
-struct wire<std::chrono::duration<Rep, Period>> : detail::standard_wire {
+struct wire<std::chrono::duration<Rep, Period>>
+    : detail::standard_wire<std::chrono::duration<Rep, Period>> {
     using value_type = std::chrono::duration<Rep, Period>;
     static void write(payload& out, value_type value) { wire<Rep>::write(out, value.count()); }
     static bool read(wire_reader& reader, value_type& value) {
@@ -250,7 +253,7 @@ struct wire<std::chrono::duration<Rep, Period>> : detail::standard_wire {
 };
 
 template <>
-struct wire<time_point> : detail::standard_wire {
+struct wire<time_point> : detail::standard_wire<time_point> {
     static void write(payload& out, time_point value) {
         wire<duration>::write(out, value.time_since_epoch());
     }
@@ -266,7 +269,7 @@ struct wire<time_point> : detail::standard_wire {
 };
 
 template <>
-struct wire<node_id> : detail::standard_wire {
+struct wire<node_id> : detail::standard_wire<node_id> {
     static void write(payload& out, node_id value) {
         wire<std::uint64_t>::write(out, value.bits());
     }
@@ -280,7 +283,7 @@ struct wire<node_id> : detail::standard_wire {
 };
 
 template <>
-struct wire<actor_id> : detail::standard_wire {
+struct wire<actor_id> : detail::standard_wire<actor_id> {
     static void write(payload& out, const actor_id& value) {
         wire<node_id>::write(out, value.node);
         wire<std::uint64_t>::write(out, value.local);
@@ -332,7 +335,7 @@ void print_elements(std::string& out, const Container& value, char open, char cl
 }  // namespace detail
 
 template <typename First, typename Second>
-struct wire<std::pair<First, Second>> : detail::standard_wire {
+struct wire<std::pair<First, Second>> : detail::standard_wire<std::pair<First, Second>> {
     using value_type = std::pair<First, Second>;
     static void write(payload& out, const value_type& value) {
         wire<std::remove_const_t<First>>::write(out, value.first);
@@ -349,7 +352,7 @@ struct wire<std::pair<First, Second>> : detail::standard_wire {
 };
 
 template <typename T>
-struct wire<std::vector<T>> : detail::standard_wire {
+struct wire<std::vector<T>> : detail::standard_wire<std::vector<T>> {
     static void write(payload& out, const std::vector<T>& value) {
         detail::write_elements(out, value);
     }
@@ -375,7 +378,7 @@ struct wire<std::vector<T>> : detail::standard_wire {
 };
 
 template <typename T, std::size_t Count>
-struct wire<std::array<T, Count>> : detail::standard_wire {
+struct wire<std::array<T, Count>> : detail::standard_wire<std::array<T, Count>> {
     static void write(payload& out, const std::array<T, Count>& value) {
         if constexpr (detail::is_plain<T>) {
             out.append(value.data(), Count * sizeof(T));
@@ -396,7 +399,7 @@ struct wire<std::array<T, Count>> : detail::standard_wire {
 };
 
 template <typename T>
-struct wire<std::set<T>> : detail::standard_wire {
+struct wire<std::set<T>> : detail::standard_wire<std::set<T>> {
     static void write(payload& out, const std::set<T>& value) {
         detail::write_elements(out, value);
     }
@@ -416,7 +419,7 @@ struct wire<std::set<T>> : detail::standard_wire {
 };
 
 template <typename Key, typename T>
-struct wire<std::map<Key, T>> : detail::standard_wire {
+struct wire<std::map<Key, T>> : detail::standard_wire<std::map<Key, T>> {
     static void write(payload& out, const std::map<Key, T>& value) {
         detail::write_elements(out, value);
     }
@@ -435,7 +438,7 @@ struct wire<std::map<Key, T>> : detail::standard_wire {
 };
 
 template <typename T>
-struct wire<std::optional<T>> : detail::standard_wire {
+struct wire<std::optional<T>> : detail::standard_wire<std::optional<T>> {
     static void write(payload& out, const std::optional<T>& value) {
         wire<bool>::write(out, value.has_value());
         if (value) wire<T>::write(out, *value);
@@ -478,7 +481,7 @@ concept is_deque = !described<T> && requires(T & value) {
 
 template <typename T>
 requires detail::is_deque<T>
-struct wire<T> : detail::standard_wire {
+struct wire<T> : detail::standard_wire<T> {
     static void write(payload& out, const T& value) { detail::write_elements(out, value); }
     static bool read(wire_reader& reader, T& value) {
         return detail::read_elements(reader, value, [&](T& elements) {
@@ -492,7 +495,7 @@ struct wire<T> : detail::standard_wire {
 
 template <typename T>
 requires detail::is_instance_of<T, std::tuple>
-struct wire<T> : detail::standard_wire {
+struct wire<T> : detail::standard_wire<T> {
     static_assert(std::tuple_size_v<T> != 0, "use std::monostate in place of an empty tuple");
     static void write(payload& out, const T& value) {
         std::apply([&](const auto&... each) { (partita::encode(out, each), ...); }, value);
@@ -515,7 +518,7 @@ struct wire<T> : detail::standard_wire {
 
 template <typename T>
 requires std::is_same_v<T, std::monostate>
-struct wire<T> : detail::standard_wire {
+struct wire<T> : detail::standard_wire<T> {
     static void write(payload& out, T) { wire<bool>::write(out, false); }
     static bool read(wire_reader& reader, T&) {
         bool byte = false;
@@ -526,7 +529,7 @@ struct wire<T> : detail::standard_wire {
 
 template <typename T>
 requires detail::is_instance_of<T, std::variant>
-struct wire<T> : detail::standard_wire {
+struct wire<T> : detail::standard_wire<T> {
     static_assert(std::variant_size_v<T> <= UINT8_MAX, "the index of a variant has one byte");
     static void write(payload& out, const T& value) {
         wire<std::uint8_t>::write(out, static_cast<std::uint8_t>(value.index()));
@@ -556,7 +559,7 @@ struct wire<T> : detail::standard_wire {
 };
 
 template <described T>
-struct wire<T> : detail::standard_wire {
+struct wire<T> : detail::standard_wire<T> {
     static constexpr bool has_fields = description_of<T>.has_fields;
 
     static void write(payload& out, const T& value) {
