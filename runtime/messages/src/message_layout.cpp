@@ -102,7 +102,7 @@ std::optional<message_layout> parse_layout(std::string_view bytes) {
 
 // ---- describing --------------------------------------------------------------------------------
 
-struct layout_builder::state {
+struct layout_describer::state {
     /// The enums and structs of one field that only their position identifies.
     struct positional_types {
         std::vector<std::uint32_t> nodes;
@@ -129,14 +129,14 @@ struct layout_builder::state {
     bool is_positional = false;    // it is within a part of its field that has no name
 };
 
-void layout_builder::set_kind(layout_kind kind, std::size_t number) {
+void layout_describer::set_kind(layout_kind kind, std::size_t number) {
     state_->node().kind = kind;
     state_->node().number = static_cast<std::uint32_t>(number);
 }
 
-void layout_builder::set_opaque(bool (*skip)(wire_reader&)) { state_->node().skip = skip; }
+void layout_describer::set_opaque(bool (*skip)(wire_reader&)) { state_->node().skip = skip; }
 
-bool layout_builder::set_structure(std::string_view name, void (*write_default)(payload&)) {
+bool layout_describer::set_structure(std::string_view name, void (*write_default)(payload&)) {
     state_->add_type_name(name);
     for (const auto& [describe, index] : state_->structures) {
         if (describe != state_->describe) continue;
@@ -149,11 +149,11 @@ bool layout_builder::set_structure(std::string_view name, void (*write_default)(
     return true;
 }
 
-void layout_builder::add_word(std::string_view word, std::uint64_t number) {
+void layout_describer::add_word(std::string_view word, std::uint64_t number) {
     add_to_label(state_->node(), word, number);
 }
 
-void layout_builder::add_enum_name(std::string_view signature) {
+void layout_describer::add_enum_name(std::string_view signature) {
     constexpr std::string_view prefix = "T = ";
     signature.remove_prefix(signature.find(prefix) + prefix.size());
     signature.remove_suffix(1);
@@ -161,7 +161,7 @@ void layout_builder::add_enum_name(std::string_view signature) {
     state_->add_type_name(signature.ends_with('>') || signature.ends_with(')') ? "" : signature);
 }
 
-void layout_builder::add_part(std::string_view name, describer describe) {
+void layout_describer::add_part(std::string_view name, describer describe) {
     state& now = *state_;
     const auto index = static_cast<std::uint32_t>(now.nodes.size());
     const bool is_field = now.node().kind == layout_kind::structure;
@@ -184,9 +184,9 @@ void layout_builder::add_part(std::string_view name, describer describe) {
     now.current = parent;
 }
 
-const message_layout& layout_builder::build(describer describe) {
+const message_layout& layout_describer::build(describer describe) {
     state progress{.describe = describe};
-    layout_builder builder;
+    layout_describer builder;
     builder.state_ = &progress;
     describe(builder);
     progress.end_field();

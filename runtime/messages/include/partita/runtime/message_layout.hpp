@@ -76,9 +76,9 @@ struct decoding_target {
 
 /// Collects the layout of one type. A describer sets the kind of the current node, and then adds
 /// its words and parts.
-class layout_builder {
+class layout_describer {
    public:
-    using describer = void (*)(layout_builder&);
+    using describer = void (*)(layout_describer&);
 
     /// The result is never freed.
     [[nodiscard]] static const message_layout& build(describer);
@@ -95,13 +95,13 @@ class layout_builder {
     void add_part(std::string_view name, describer);
 
    private:
-    layout_builder() = default;
+    layout_describer() = default;
     struct state;
     state* state_ = nullptr;
 };
 
 template <typename T>
-void describe_layout(layout_builder&);
+void describe_layout(layout_describer&);
 
 /// The compiler's text for this function, which ends in `T = NAME]`.
 template <typename T>
@@ -110,12 +110,12 @@ template <typename T>
 }
 
 template <template <typename...> typename Template, typename... Parts>
-void describe_parts(layout_builder& out, const Template<Parts...>*) {
+void describe_parts(layout_describer& out, const Template<Parts...>*) {
     (out.add_part({}, &describe_layout<std::remove_cv_t<Parts>>), ...);
 }
 
 template <typename T>
-void describe_scalar(layout_builder& out) {
+void describe_scalar(layout_describer& out) {
     // The sign of char depends on the processor.
     constexpr bool has_sign = std::is_signed_v<T> && !std::is_same_v<T, char>;
     out.set_kind(layout_kind::fixed, sizeof(T));
@@ -146,7 +146,7 @@ concept has_elements = requires(const T& value) {
 };
 
 template <typename T>
-void describe_container(layout_builder& out) {
+void describe_container(layout_describer& out) {
     if constexpr (requires { std::tuple_size<T>::value; }) {
         // Every other node takes at least one byte, which bounds the work on untrusted layouts.
         if (std::tuple_size_v<T> == 0) return out.set_opaque(&skip_value<T>);
@@ -159,7 +159,7 @@ void describe_container(layout_builder& out) {
 }
 
 template <typename T>
-void describe_layout(layout_builder& out) {
+void describe_layout(layout_describer& out) {
     // NOLINTNEXTLINE(bugprone-branch-clone): the last branch has encodings derived from ours
     if constexpr (!has_standard_wire<T> || !std::is_default_constructible_v<T>) {
         out.set_opaque(&skip_value<T>);
@@ -203,7 +203,7 @@ void describe_layout(layout_builder& out) {
 
 template <typename T>
 [[nodiscard]] const message_layout& own_layout() {
-    static const message_layout& layout = layout_builder::build(&describe_layout<T>);
+    static const message_layout& layout = layout_describer::build(&describe_layout<T>);
     return layout;
 }
 
