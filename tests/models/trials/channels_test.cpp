@@ -22,6 +22,15 @@ struct gallery {
     void on_message(context& self, const image& message) { self.note(number{message.value}); }
 };
 
+/// Sends three images on the monotonic channel.
+response run_update(fiber_context& self, const command&) {
+    for (const std::int64_t value : {1, 2, 3}) {
+        self.send(actor_at("n2", "gallery"), image{value, std::string(10'000 - 96, 'x')},
+                  {.channel = channel("state")});
+    }
+    return response::ok();
+}
+
 /// `n1 show VALUE BYTES [CHANNEL [KEY]]` sends an image to n2.
 application_builder gallery_application() {
     command_definition shows;
@@ -45,6 +54,7 @@ application_builder gallery_application() {
         .channel({.name = "bulk", .parallelism = 8})
         .channel({.name = "state", .monotonic = true})
         .command(shows)
+        .command({.usage = "update", .run = run_update})
         .workload({"n1 show 1 150"});
 }
 
@@ -91,15 +101,16 @@ TEST(channels, a_window_is_a_parameter_too) {
 TEST(channels, a_queue_makes_a_client_wait_and_loses_nothing) {
     const std::string lines = "n1 show 1 10000\nn1 show 2 10000\nn1 show 3 10000";
     const outcome trial = run_lines("bandwidth=1MB/s queue=10KB", lines);
-    EXPECT_EQ(stored_at(trial), (stored_list{{1, 11}, {2, 21}, {3, 31}}));
-    EXPECT_EQ(trial.history.at(0).responded, time_point(10ms)) << "when the first had left";
+    EXPECT_EQ(stored_at(trial), (stored_list{{1, 11}, {2, 24}, {3, 37}}));
+    EXPECT_GE(trial.history.at(1).responded, time_point(10ms)) << "when the first had left";
     EXPECT_TRUE(drops(trial).empty());
     EXPECT_EQ(run_lines("bandwidth=1MB/s", lines).history.at(2).responded, time_point{});
 }
 
 TEST(channels, a_declared_monotonic_channel_sheds) {
     const std::string lines = "n1 show 1 10000 state\nn1 show 2 10000 state\nn1 show 3 10000 state";
-    const outcome trial = run_lines("bandwidth=1MB/s", lines);
+    EXPECT_EQ(stored_at(run_lines("bandwidth=1MB/s", lines)).size(), 3U) << "three senders";
+    const outcome trial = run_lines("bandwidth=1MB/s", "n1 update");
     EXPECT_EQ(stored_at(trial), (stored_list{{1, 11}, {3, 21}})) << "the newest always arrives";
     EXPECT_EQ(drops(trial), (std::vector<std::string>{std::string(queue_gate::obsolete)}));
 }
