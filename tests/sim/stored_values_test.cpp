@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <stdexcept>
@@ -222,7 +223,7 @@ TEST(vectors_of_numbers, do_not_bypass_the_encoding_of_an_enumeration) {
     payload numbers;
     encode(shades, std::vector{shade::light, shade::dark});
     encode(numbers, std::vector<std::uint8_t>{0, 1});
-    EXPECT_EQ(chars_of(shades.bytes()), chars_of(numbers.bytes()));
+    EXPECT_TRUE(std::ranges::equal(shades.bytes(), numbers.bytes()));
 }
 
 TEST(vectors_of_numbers, have_the_encoding_of_their_elements) {
