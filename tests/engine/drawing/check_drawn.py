@@ -186,7 +186,7 @@ class Redis(DrawnCase):
                             "op read: redis-cli -e -h redis smembers numbers")
         lines = self.smallest("explore", file, "--kinds=crash")
         self.assertEqual(self.violation["kind"], "lost element")
-        *adds, fault = (it for it in lines if not it.startswith("wait "))
+        *adds, fault = (it for it in lines if not it.startswith(("wait ", "operations ")))
         self.assertIn(adds, (["op add 1"], ["op add 1", "op add 2"]))
         self.assertRegex(fault, "^(fault crash|crash|restart) ")
 
