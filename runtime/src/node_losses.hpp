@@ -14,8 +14,8 @@ namespace partita::detail {
 
 class live_node;
 
-/// Passes `undelivered` to the actors whose messages this thread has lost. Notices are counted for a
-/// moment first, so that they cannot flood a link, nor make a sender that retries spin. Those for
+/// Passes `undelivered` to the actors whose messages this thread has lost. Notices are counted for
+/// a moment first, so that they cannot flood a link, nor make a sender that retries spin. Those for
 /// other nodes are sent reliably.
 class node_losses {
    public:

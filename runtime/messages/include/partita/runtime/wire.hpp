@@ -115,7 +115,7 @@ void append_scalar(std::string& out, std::uint64_t);
 void append_scalar(std::string& out, double);
 void append_quoted(std::string& out, std::string_view);
 
-/// Marks the encodings of this file. The bytes of any other are opaque, even if it derives from one.
+/// Marks the encodings of this file. Any other is opaque, even if it derives from one.
 template <typename T>
 struct standard_wire {};
 template <typename T>
