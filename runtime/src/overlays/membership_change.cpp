@@ -149,12 +149,16 @@ void membership_actor::announce(node_id peer, bool asks) {
     send(datagram_of(peer, checked(std::move(update))), 0);
 }
 
-/// Reports a connected peer to the newest overlay, if either side has requested the link.
+/// Reports a connected peer to the newest overlay, if either side has requested the link. With
+/// directed links the only sign of a request can be lost, so later any connection counts.
 void membership_actor::report_peer(node_id peer) {
     const auto it = switched_.find(peer);
     const auto incarnation = home_.peers.table.incarnation_of(peer);
     if (it == switched_.end() || it->second.is_reported || !incarnation || !runs_newest()) return;
-    if (!it->second.links && !running_.back().wanted.contains(peer)) return;
+    const membership_strategy* const strategy = running_.back().protocol->strategy();
+    const bool takes_any =
+        succession_ == nullptr && strategy != nullptr && strategy->has_directed_links();
+    if (!takes_any && !it->second.links && !running_.back().wanted.contains(peer)) return;
     it->second.is_reported = true;
     apply(running_.back(), peer_found{with_role(it->second.spec), *incarnation});
 }
@@ -271,6 +275,7 @@ void membership_actor::retire_old_overlays() {
     newest.refused.clear();
     update_members(members, home_.overlay->members(), rest);
     execute(newest, rest);
+    for (const node_id id : home_.peers.table.ids()) report_peer(id);
     home_.neighbours_changed();
     for (const node_id each : rest.disconnect) {
         if (home_.is_watched_by_actors(each)) home_.watch(each);

@@ -56,7 +56,7 @@ TEST(overlay_study, measures_delivery_before_and_after_tree_repair) {
     overlay_study study = study_of(200, overlay_kind::hyparview);
     study.join_all();
     study.run(10);
-    (void)study.broadcast(0);
+    for (view_graph::place root = 0; root < 10; ++root) (void)study.broadcast(root);
     study.crash_some(60);
     view_graph::place from = 0;
     while (study.nodes().find(study.names()[from]) == nullptr) ++from;
