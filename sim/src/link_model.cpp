@@ -72,7 +72,7 @@ result<queue_limits> parse_limits(std::string_view text, std::uint64_t seed) {
         const std::size_t end = std::min(text.find(',', start), text.size());
         if (!change_limit(limits, text.substr(start, end - start))) {
             return fail(error_code::bad_input,
-                        "limits '" + std::string(text) +
+                        "queue-limits '" + std::string(text) +
                             "': expected usual, drawn, or a list such as mailbox=4KB,"
                             "unacknowledged=1MB,window=64KB,cache=1GB,absence=20s (1s to a year)");
         }

@@ -63,7 +63,7 @@ result<void> check_parameter(const application& application, const parameter& de
     } else if (definition.name == "window" || definition.name == "queue") {
         const auto count = parse_byte_count(definition.name, value);
         if (!count) return tl::unexpected(count.error());
-    } else if (definition.name == "limits") {
+    } else if (definition.name == "queue-limits") {
         if (const auto limits = parse_limits(value); !limits) return tl::unexpected(limits.error());
     } else if (!definition.choices.empty() && std::ranges::count(definition.choices, value) == 0) {
         const bool has_settings = definition.name == "overlay" && value.find(':') != value.npos;
@@ -398,7 +398,10 @@ std::vector<parameter> common_parameters(const application& application) {
         {"bandwidth", "unlimited", "per connection, such as 100MB/s", {}},
         {"window", "unlimited", "unacknowledged bytes per connection, such as 64KB", {}},
         {"queue", "unlimited", "queued bytes per connection, such as 256MB", {}},
-        {"limits", "usual", "of each node's queues: drawn, or such as mailbox=4KB,window=1KB", {}},
+        {"queue-limits",
+         "usual",
+         "of each node's queues: drawn, or such as mailbox=4KB,window=1KB",
+         {}},
         {"overlay", application.overlay_usual,
          "none (all nodes start connected), or an overlay that the nodes join, optionally "
          "with options: hyparview:active=4",
@@ -458,7 +461,7 @@ result<settings> settings_of(const application& application,
 }
 
 queue_limits limits_in(const settings& config) {
-    return *parse_limits(config.value("limits"), config.number("seed"));
+    return *parse_limits(config.value("queue-limits"), config.number("seed"));
 }
 
 result<settings> deployed_settings_of(const application& application,
@@ -467,7 +470,7 @@ result<settings> deployed_settings_of(const application& application,
         return fail(error_code::bad_input, application.name + " runs only in simulation");
     const std::vector<parameter> common = common_parameters(application);
     for (const parameter& each : common) {
-        if (each.name == "nodes" || each.name == "limits" || !parameters.contains(each.name))
+        if (each.name == "nodes" || each.name == "queue-limits" || !parameters.contains(each.name))
             continue;
         return fail(error_code::bad_input,
                     each.name + (each.name == "overlay"

@@ -171,7 +171,7 @@ TEST(channels, the_common_parameters_are_documented_and_have_valid_defaults) {
         EXPECT_TRUE(settings_of(gallery_application(), {"gallery", {{each.name, each.usual}}}));
     }
     EXPECT_EQ(names, (std::vector<std::string>{"nodes", "seed", "latency", "bandwidth", "window",
-                                               "queue", "limits", "overlay", "no-excuse"}));
+                                               "queue", "queue-limits", "overlay", "no-excuse"}));
 }
 
 TEST(channels, options_out_of_range_are_refused_by_the_builder) {

@@ -28,7 +28,7 @@ using namespace std::chrono_literals;
 
 constexpr std::uint32_t count_max = 1'000'000;
 constexpr std::uint32_t bytes_max = 16 << 20;
-/// A few windows of `limits=drawn`.
+/// A few windows of `queue-limits=drawn`.
 constexpr std::uint64_t small_backlog_bytes = 128 << 10;
 
 // ---- commands ----
@@ -100,7 +100,8 @@ response run_report(fiber_context& self, const command&) {
 // ---- trials ----
 
 conditions conditions_of(const settings& parameters, const trace& events, bool is_disturbed) {
-    const bool has_usual_limits = !parameters.has("limits") || parameters.is("limits", "usual");
+    const bool has_usual_limits =
+        !parameters.has("queue-limits") || parameters.is("queue-limits", "usual");
     conditions facts{
         .nodes = nodes_of(parameters),
         .now = time_point::max(),

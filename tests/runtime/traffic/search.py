@@ -37,7 +37,7 @@ def draw_world(chance, overlay, has_small_limits, is_short):
     if chance.random() < 0.6:
         world["bandwidth"] = chance.choice(["300KB/s", "1MB/s", "10MB/s"])
     if has_small_limits:
-        world["limits"] = "drawn"
+        world["queue-limits"] = "drawn"
         if "bandwidth" in world and chance.random() < 0.7:
             world["queue"] = chance.choice(["2KB", "16KB", "256KB"])
     # Short flows exceed small limits, and leave time for more trials.

@@ -32,7 +32,7 @@ struct link_model {
 [[nodiscard]] result<std::uint64_t> parse_bandwidth(std::string_view);
 /// Parses `64KB`, with the same units. `name` appears in errors.
 [[nodiscard]] result<std::uint64_t> parse_byte_count(std::string_view name, std::string_view);
-/// Parses the parameter `limits`: `usual`, `drawn`, or changes such as `mailbox=4KB,absence=20s`.
+/// Parses the parameter `queue-limits`: `usual`, `drawn`, or such as `mailbox=4KB,absence=20s`.
 /// Drawn sizes follow from `seed`, and hold between two and about a hundred small messages.
 [[nodiscard]] result<queue_limits> parse_limits(std::string_view, std::uint64_t seed = 0);
 /// Formats with the largest unit that gives an integer.

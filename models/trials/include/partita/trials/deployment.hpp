@@ -17,7 +17,7 @@ namespace partita {
 [[nodiscard]] result<settings> deployed_settings_of(
     const application&, const std::map<std::string, std::string>& parameters);
 
-/// The parameter `limits`.
+/// The parameter `queue-limits`.
 [[nodiscard]] queue_limits limits_in(const settings&);
 
 }  // namespace partita
