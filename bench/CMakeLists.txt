@@ -43,7 +43,7 @@ foreach(source IN LISTS programs)
 endforeach()
 
 # The programs of tools/bench growth.
-partita_add_benchmark_program(growth/structure_growth.cpp STRICT LINK partita::applications)
+partita_add_benchmark_program(growth/jobs/structure_growth.cpp STRICT LINK partita::applications)
 partita_add_benchmark_program(growth/overlay_growth.cpp STRICT LINK partita::studies)
 
 # tools/bench bugs builds its subjects itself. These targets give tools/lint their flags.

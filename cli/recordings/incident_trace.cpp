@@ -88,7 +88,8 @@ class incident_merger {
         }
         [[nodiscard]] time_point next_time() const {
             if (!has_begun) return node->start;
-            return next() != nullptr ? next()->at : node->last;
+            const traced_event* const event = next();
+            return event != nullptr ? event->at : node->last;
         }
     };
 

@@ -53,7 +53,7 @@ bool is_client_name(std::string_view word) {
 class word_reader {
    public:
     word_reader(const step_form& window, std::span<const std::string> words, bool ends)
-        : kind_(window.kind), form_(*window.form), rest_(words), ends_(ends) {}
+        : form_(*window.form), rest_(words), ends_(ends) {}
 
     result<fault_arguments> read(std::string_view name) {
         fault_arguments arguments;
@@ -145,7 +145,6 @@ class word_reader {
                                                          : ", found '" + std::string(next()) + "'");
     }
 
-    fault_kind kind_;
     const window_form& form_;
     std::span<const std::string> rest_;
     bool ends_;

@@ -150,8 +150,8 @@ bool is_readable(const std::byte* address) {
 TEST(stack_pool, guards_each_running_stack_also_beyond_the_limit_of_mappings) {
     for (const bool marks_guards : {true, false}) {
         stack_pool pool({.guarded_max = 2, .marks_guards = marks_guards});
-        std::vector<stack_pool::stack> all;
-        for (int count = 0; count < 6; ++count) all.push_back(pool.take());
+        std::vector<stack_pool::stack> all(6);
+        for (stack_pool::stack& each : all) each = pool.take();
         const stack_pool::stack outer = all.front();
         if (outer.shares_guard) pool.enter(outer);
         for (std::size_t turn = 0; turn < 15; ++turn) {

@@ -242,7 +242,7 @@ std::optional<finding> is_quiet(const evidence& trial) {
                    std::to_string(std::lround(events)) + " events a minute on each node"};
 }
 
-application_builder membership_application(std::function<promises(const settings&)> limits) {
+application_builder membership_application(const std::function<promises(const settings&)>& limits) {
     return define_application("membership")
         .about("nodes that only maintain an overlay, with any membership strategy")
         .nodes({.least = 2, .most = 1'000, .usual = 8})
@@ -264,7 +264,7 @@ application_builder membership_application(std::function<promises(const settings
                 })
         .always("in-step", "no view contains a node that has left", views_are_current)
         .always("bounds", "views meet the strategy's guarantees",
-                [limits = std::move(limits)](const evidence& trial) {
+                [limits](const evidence& trial) {
                     return promises_are_kept(trial, limits(trial.settings));
                 })
         .always("quiet", "at most 5,000 events per node and minute, plus 5,000 per overlay switch",

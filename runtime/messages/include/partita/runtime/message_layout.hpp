@@ -160,7 +160,7 @@ void describe_container(layout_describer& out) {
 
 template <typename T>
 void describe_layout(layout_describer& out) {
-    // NOLINTNEXTLINE(bugprone-branch-clone): the last branch has encodings derived from ours
+    // NOLINTBEGIN(bugprone-branch-clone): it compares the discarded branches, which are empty
     if constexpr (!has_standard_wire<T> || !std::is_default_constructible_v<T>) {
         out.set_opaque(&skip_value<T>);
     } else if constexpr (described<T>) {
@@ -198,7 +198,7 @@ void describe_layout(layout_describer& out) {
         describe_container<T>(out);
     } else {
         out.set_opaque(&skip_value<T>);
-    }
+    }  // NOLINTEND(bugprone-branch-clone)
 }
 
 template <typename T>

@@ -15,7 +15,7 @@
 #include <partita/text/number.hpp>
 #include <partita/trials/run.hpp>
 
-#include "growth/jobs.hpp"
+#include "growth/jobs/jobs.hpp"
 #include "growth/usage.hpp"
 
 namespace partita::bench {
