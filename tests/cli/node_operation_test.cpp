@@ -133,6 +133,7 @@ std::unique_ptr<background_program> launch(const test_directory& here, const std
     return std::make_unique<background_program>(here, name, [&line] {
         std::vector<std::string> all = words("partita " + line);
         std::vector<char*> arguments;
+        arguments.reserve(all.size() + 1);
         for (std::string& word : all) arguments.push_back(word.data());
         arguments.push_back(nullptr);
         return service_main(static_cast<int>(all.size()), arguments.data());
