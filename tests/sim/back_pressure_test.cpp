@@ -262,7 +262,7 @@ TEST(back_pressure, a_full_mailbox_does_not_delay_the_quorum_of_a_multicall) {
 struct insistent {
     using accepts = messages<undelivered>;
     tally* counts;
-    static void on_start(context& self) { self.send(actor_at("nobody", "reader"), number{}); }
+    static void on_start(context& self) { self.send(actor_at("absent", "reader"), number{}); }
     void on_message(context& self, const undelivered&) const {
         ++counts->notices;
         on_start(self);
