@@ -187,17 +187,18 @@ bool stop_actors(socket_node& here, node_host& host, std::size_t threads, time_p
 bool has_sent_all(socket_node& here, std::size_t threads, time_point deadline) {
     struct answers {
         std::atomic<std::size_t> threads = 0;
-        std::atomic<std::uint64_t> messages = 0;
+        std::atomic<bool> has_messages = false;
     };
     const auto sum = std::make_shared<answers>();
     for (std::size_t thread = 0; thread < threads; ++thread) {
-        here.post_to(thread, [sum](node& local) {
-            sum->messages += static_cast<running_node&>(local).messages_pending();
+        here.post_to(thread, [&here, sum, thread](node& local) {
+            if (static_cast<running_node&>(local).messages_pending() != 0 ||
+                here.count().queued_bytes != 0 || !here.is_acknowledged(thread))
+                sum->has_messages = true;
             ++sum->threads;
         });
     }
-    return poll_until(deadline, [&] { return sum->threads == threads; }) && sum->messages == 0 &&
-           here.count().queued_bytes == 0;
+    return poll_until(deadline, [&] { return sum->threads == threads; }) && !sum->has_messages;
 }
 
 /// Refuses new commands and waits for the running ones, stops the supervisors, and sends the queued

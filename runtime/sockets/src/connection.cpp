@@ -1,6 +1,8 @@
 #include "connection.hpp"
 
+#include <linux/sockios.h>
 #include <netinet/tcp.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -385,6 +387,11 @@ void connection::flush() {
     // Yield to other connections; the wait ends at once if the socket is writable.
     if (left == 0 && !queue_.empty()) wait_writable();
     if (left != budget && stage_ == stage::open) owner_->drained(*this);
+}
+
+bool connection::is_acknowledged() {
+    int bytes = 0;
+    return ::ioctl(socket_.native_handle(), SIOCOUTQ, &bytes) != 0 || bytes == 0;
 }
 
 // ---- heartbeats and closing --------------------------------------------------------------------

@@ -98,6 +98,8 @@ class connection : public std::enable_shared_from_this<connection> {
     [[nodiscard]] bool is_accepted() const { return !dial_; }
     [[nodiscard]] std::size_t queued_bytes() const { return queue_.bytes(); }
     [[nodiscard]] const send_queue::load& unsent() const { return queue_.unsent(); }
+    /// Whether the peer's TCP has acknowledged all bytes that were written.
+    [[nodiscard]] bool is_acknowledged();
     /// Requires: ready.
     [[nodiscard]] const node_identity& peer() const { return handshake_.peer(); }
     /// Returns the peer's announced address or, for a wildcard, its remote IP address with the

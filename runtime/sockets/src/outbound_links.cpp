@@ -19,6 +19,10 @@ outbound_links::outbound_links(node_thread& thread)
 
 outbound_links::~outbound_links() = default;
 
+bool outbound_links::is_acknowledged() const {
+    return std::ranges::all_of(links_, &peer_link::is_acknowledged);
+}
+
 void outbound_links::close_all() {
     for (auto& link : std::exchange(links_, {})) {
         link->close();

@@ -49,6 +49,8 @@ class outbound_links final : public connection_port {
     void set_address(const peer_spec&);
     /// Adopts the node's new incarnation and reconnects to announce it.
     void adopt_incarnation();
+    /// See connection::is_acknowledged.
+    [[nodiscard]] bool is_acknowledged() const;
     void close_all();
     /// Requires: no code of a link is running.
     void free_closed();

@@ -40,6 +40,9 @@ class peer_lane final : public connection::owner {
     }
     [[nodiscard]] bool is_connected() const { return connection_ != nullptr; }
     [[nodiscard]] bool is_in_handshake() const { return dialled_ != nullptr; }
+    [[nodiscard]] bool is_acknowledged() const {
+        return !connection_ || connection_->is_acknowledged();
+    }
     [[nodiscard]] queue_fill fill() const;
 
     void send(envelope_ptr);

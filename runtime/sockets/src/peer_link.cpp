@@ -65,6 +65,10 @@ bool peer_link::is_connected() const {
     return std::ranges::any_of(lanes_, [](const auto& it) { return it.second->is_connected(); });
 }
 
+bool peer_link::is_acknowledged() const {
+    return std::ranges::all_of(lanes_, [](const auto& it) { return it.second->is_acknowledged(); });
+}
+
 void peer_link::set_identity(const peer_spec& peer, std::uint64_t incarnation) {
     spec_ = peer;
     incarnation_ = std::max(incarnation_, incarnation);

@@ -44,6 +44,7 @@ class peer_link {
     [[nodiscard]] queue_fill fill_of(const channel&, std::uint32_t lane) const;
     /// Whether any lane is connected.
     [[nodiscard]] bool is_connected() const;
+    [[nodiscard]] bool is_acknowledged() const;
 
     [[nodiscard]] const peer_spec& spec() const { return spec_; }
     /// The peer's latest known incarnation; 0 if none.

@@ -282,6 +282,10 @@ void socket_node::introduce(const peer_spec& peer) {
 
 void socket_node::flush() { inside_->group.first_thread().flush_all(); }
 
+bool socket_node::is_acknowledged(std::size_t thread) const {
+    return inside_->group.threads.at(thread)->outbound().is_acknowledged();
+}
+
 void socket_node::wait() {
     std::unique_lock guard(inside_->mutex);
     inside_->changed.wait(guard, [this] { return inside_->stopped; });

@@ -234,6 +234,37 @@ TEST_F(lanes, of_another_thread_have_a_bounded_queue) {
     resume.set_value();
 }
 
+TEST_F(lanes, are_acknowledged_only_when_the_peer_has_room_for_their_bytes) {
+    const auto n1 = opened(options_of("n1"));
+    const auto n2 = counting_node(options_of("n2"), counts[1]);
+    const auto send = [&](std::uint64_t number, std::size_t bytes) {
+        n1->run([&](node& here) {
+            here.spawn<handler>("", [&](context& self) {
+                self.send(counter_on("n2"), item{number, blob(std::string(bytes, 'c'))});
+            });
+        });
+    };
+    const auto is_acknowledged = [&] {
+        bool answer = false;
+        n1->run([&](node&) { answer = n1->is_acknowledged(0); });
+        return answer;
+    };
+    n1->connect(n2->self());
+    send(0, 1);
+    ASSERT_TRUE(eventually([&] { return counts[1] == 1; }));
+    std::promise<void> blocked;
+    std::promise<void> resume;
+    n2->post([&](node&) {
+        blocked.set_value();
+        resume.get_future().wait();
+    });
+    blocked.get_future().wait();
+    send(1, 32 << 20);
+    EXPECT_TRUE(eventually([&] { return !is_acknowledged(); }));
+    resume.set_value();
+    EXPECT_TRUE(eventually([&] { return counts[1] == 2 && is_acknowledged(); }));
+}
+
 TEST_F(lanes, on_a_monotonic_channel_keep_the_newest_message_of_each_type) {
     auto options = options_of("n1");
     options.channels = {{.name = "", .monotonic = true, .send_window = 1h}};

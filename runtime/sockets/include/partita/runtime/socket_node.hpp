@@ -153,6 +153,9 @@ class socket_node {
     /// Flushes outgoing messages for a handler that will not return. Call it on the node's only
     /// thread.
     void flush();
+    /// Whether the peers' computers have acknowledged all that this thread has written. The rest
+    /// can be lost if the node stops. Call it on that thread.
+    [[nodiscard]] bool is_acknowledged(std::size_t thread) const;
 
     /// Blocks until stop() was called, here or on another thread.
     void wait();
