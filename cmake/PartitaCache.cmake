@@ -7,11 +7,9 @@ if(PARTITA_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
     if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
         set(partita_compiler_type gcc)
     endif()
-    # CCACHE_DEPEND compares the bytes of headers, not their preprocessed text. Otherwise an edited
-    # comment would keep the old precompiled header, and `#pragma once` would not know the file.
     set(CMAKE_CXX_COMPILER_LAUNCHER
         ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
-        CCACHE_COMPILERTYPE=${partita_compiler_type} CCACHE_DEPEND=1
+        CCACHE_COMPILERTYPE=${partita_compiler_type}
         CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
         ${PARTITA_CCACHE})
 endif()

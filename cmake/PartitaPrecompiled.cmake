@@ -29,6 +29,12 @@ function(partita_precompile target group)
             ${owner} PRIVATE "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
         # The headers of the libraries are enough, so no member waits for their objects.
         set_target_properties(${owner} PROPERTIES CXX_CLANG_TIDY "" OPTIMIZE_DEPENDENCIES ON)
+        # ccache must compare the bytes of these headers, not their preprocessed text. Otherwise an
+        # edited comment keeps the old result, in which `#pragma once` does not know the new file.
+        if(CMAKE_CXX_COMPILER_LAUNCHER)
+            set(launcher ${CMAKE_COMMAND} -E env CCACHE_DEPEND=1 ${CMAKE_CXX_COMPILER_LAUNCHER})
+            set_target_properties(${owner} PROPERTIES CXX_COMPILER_LAUNCHER "${launcher}")
+        endif()
     endif()
     target_precompile_headers(${target} REUSE_FROM ${owner})
 endfunction()
