@@ -76,8 +76,7 @@ class word_reader {
                 out.node = node();
                 return;
             case fault_word::peer:
-                if (!is_node_word(next()) || (form_.own != nullptr && form_.own->fits(next())))
-                    return;
+                if (!is_peer_next()) return;
                 out.peer = node_named(next());
                 return skip();
             case fault_word::time:
@@ -102,6 +101,13 @@ class word_reader {
 
     [[nodiscard]] std::string_view next() const {
         return rest_.empty() ? std::string_view{} : rest_.front();
+    }
+    /// Where a duration is possible, a last word such as `5sec` is taken for a mistyped one.
+    [[nodiscard]] bool is_peer_next() const {
+        if (!is_node_word(next()) || (form_.own != nullptr && form_.own->fits(next())))
+            return false;
+        const bool is_timed = !ends_ && std::ranges::count(form_.words, fault_word::time) != 0;
+        return !(is_timed && rest_.size() == 1 && is_digit(next().front()));
     }
     void skip() { rest_ = rest_.subspan(1); }
     node_id node() {
