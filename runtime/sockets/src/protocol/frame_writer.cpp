@@ -135,9 +135,10 @@ envelope_ptr frame_writer::message(send_queue& queue, envelope_ptr item) {
         queue.extend(frame_header_bytes + front + (is_small ? payload_bytes : 0));
     std::byte* const body = buffer.data() + frame_header_bytes;
     std::memcpy(body, head.data(), head.size());
-    std::ranges::copy(extension, body + message_header_bytes);
+    // With GCC 12, std::ranges::copy would copy byte by byte.
+    std::copy_n(extension.data(), extension.size(), body + message_header_bytes);
     if (is_small) {
-        std::ranges::copy(std::as_const(item->payload).bytes(), body + front);
+        std::copy_n(std::as_const(item->payload).bytes().data(), payload_bytes, body + front);
         std::memcpy(buffer.data(), encode(header).data(), frame_header_bytes);
         header.checksum = frame_checksum_in_place(buffer);
     } else {
