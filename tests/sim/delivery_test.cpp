@@ -309,6 +309,35 @@ TEST(causal, delivers_the_effect_when_the_cause_is_lost_with_its_node) {
     EXPECT_GE(it->now().time_since_epoch(), 240s) << "it cannot be detected sooner";
 }
 
+TEST(causal, waits_only_once_for_the_many_causes_of_a_crashed_node) {
+    constexpr std::size_t causes = 100;
+    for (const std::uint64_t window : {queue_limits{}.window, std::uint64_t{1'000}}) {
+        world_options options = known_incarnations();
+        options.node.limits.window = window;
+        small_world it(
+            3, [](node& here) { here.spawn<recorder>("recorder"); }, options);
+        node& origin = *it->find(node_id("n1"));
+        origin.hooks().install("cut", [](direction way, const envelope& message) {
+            const bool is_cut = way == direction::send && message.destination.node == node_id("n3");
+            return is_cut ? disposition::drop("cut") : disposition::pass();
+        });
+        it->find(node_id("n2"))->spawn_fiber("relay", [](fiber_context& self) {
+            while (const auto cause = self.receive<number>())
+                self.send(actor_at("n3", "recorder"), *cause, causally);
+        });
+        origin.spawn<starter>("", [](context& self) {
+            for (std::size_t each = 0; each < causes; ++each) {
+                self.send(actor_at("n3", "recorder"), number{}, causally);
+                self.send(actor_at("n2", "relay"), number{}, causally);
+            }
+        });
+        it->run_for(3s);
+        it.crash("n1");
+        it->run_for(2 * queue_limits{}.absence);
+        EXPECT_EQ(it.numbers("n3").size(), causes) << window;
+    }
+}
+
 TEST(causal, is_for_one_incarnation_of_its_destination) {
     small_world it = triangle{causally, true}();
     it->run_for(500ms);

@@ -84,6 +84,27 @@ std::optional<reliable_receiver::dependency> reliable_receiver::first_unmet(
     return std::nullopt;
 }
 
+std::optional<reliable_receiver::dependency> reliable_receiver::first_awaited(
+    const stamped_id& id, const delivery_stamp& stamp) {
+    for (;;) {
+        const auto unmet = first_unmet(id, stamp);
+        if (!unmet || !unmet->is_causal) return unmet;
+        const auto origin = sources_.find(unmet->id.source);
+        if (origin == sources_.end() || origin->second.incarnation != unmet->id.incarnation ||
+            origin->second.absent_until <= now_ || holds_causal(unmet->id))
+            return unmet;
+        overtake(unmet->id);
+    }
+}
+
+/// Gives up a causal message and those before it. Its node counts as absent for a while, because
+/// a backlog can depend on many of its messages, and must not wait for each in turn.
+void reliable_receiver::overtake(const stamped_id& missing) {
+    source_state& source = sources_[missing.source];
+    source.overtaken = std::max(source.overtaken, missing.sequence);
+    source.absent_until = later(now_, hold_max_ / 8);
+}
+
 void reliable_receiver::deliver(const stamped_id& id) {
     source_state& source = sources_[id.source];
     source.window.insert(id.sequence);
@@ -96,6 +117,7 @@ void reliable_receiver::deliver(const stamped_id& id) {
 arrival reliable_receiver::arrive(const delivery_end& sender, const stamp_pointer& stamp,
                                   time_point now, bool is_probe) {
     if (!is_well_formed(*stamp)) return arrival::malformed;
+    now_ = now;
     const auto it = sources_.find(sender);
     if (it != sources_.end() && stamp->incarnation < it->second.incarnation) {
         return arrival::source_restarted;
@@ -103,6 +125,7 @@ arrival reliable_receiver::arrive(const delivery_end& sender, const stamp_pointe
     node_started(sender.node, stamp->incarnation);
     source_state& source = sources_[sender];
     source.incarnation = stamp->incarnation;
+    source.absent_until = time_point::min();
     if (stamp->causal) {
         for (const causal_row& row : stamp->causal->rows) node_started(row.source, row.incarnation);
     }
@@ -134,7 +157,7 @@ arrival reliable_receiver::admit(const stamped_id& id, const stamp_pointer& stam
     if (stamp->causal && id.sequence <= source.overtaken) return arrival::refused;
     if (is_probe) return arrival::missing;
     if (source.window.gaps() >= gaps_max) return arrival::full;
-    const auto unmet = first_unmet(id, *stamp);
+    const auto unmet = first_awaited(id, *stamp);
     if (!unmet) {
         deliver(id);
         return arrival::deliver;
@@ -152,7 +175,7 @@ void reliable_receiver::reevaluate(const stamped_id& id) {
     held_message& entry = held_.at(id);
     if (entry.ready) return;
     waiting_.erase({entry.waits_for.id, id});
-    if (const auto unmet = first_unmet(id, *entry.stamp)) {
+    if (const auto unmet = first_awaited(id, *entry.stamp)) {
         entry.waits_for = *unmet;
         waiting_.insert({unmet->id, id});
         return;
@@ -216,8 +239,10 @@ void reliable_receiver::node_started(node_id node, std::uint64_t incarnation) {
 }
 
 void reliable_receiver::heard(node_id node, time_point now) {
-    if (const auto it = sources_.find({node, 0}); it != sources_.end())
-        it->second.last_contact = now;
+    const auto it = sources_.find({node, 0});
+    if (it == sources_.end()) return;
+    it->second.last_contact = now;
+    it->second.absent_until = time_point::min();
 }
 
 std::optional<time_point> reliable_receiver::next_due() const {
@@ -226,32 +251,40 @@ std::optional<time_point> reliable_receiver::next_due() const {
 }
 
 void reliable_receiver::tick(time_point now) {
+    now_ = now;
     while (!deadlines_.empty() && deadlines_.begin()->first <= now) {
         const stamped_id due = deadlines_.begin()->second;
-        on_hold_timeout(due, now);
+        on_hold_timeout(due);
     }
 }
 
-/// Handles a hold timeout. A message blocked in its lane is abandoned; a live sender retries it. A
-/// causal dependency's node may be down permanently, so it is skipped and refused later.
-void reliable_receiver::on_hold_timeout(const stamped_id& id, time_point now) {
+void reliable_receiver::postpone(const stamped_id& id, duration delay) {
     held_message& entry = held_.at(id);
-    if (!entry.waits_for.is_causal) return abandon(id, reason::waited_too_long);
-    const stamped_id missing = entry.waits_for.id;
+    deadlines_.erase({entry.deadline, id});
+    entry.deadline = later(now_, delay);
+    deadlines_.insert({entry.deadline, id});
+}
+
+/// A message whose predecessor in the lane is missing is abandoned; a live sender retries it. A
+/// causal dependency's node may be down permanently, so it is skipped and refused later.
+void reliable_receiver::on_hold_timeout(const stamped_id& id) {
+    const dependency awaited = held_.at(id).waits_for;
+    const stamped_id& missing = awaited.id;
+    if (!awaited.is_causal) {
+        const auto before = held_.find(missing);
+        if (before == held_.end() || !before->second.stamp->causal)
+            return abandon(id, reason::waited_too_long);
+        return postpone(id, hold_max_);
+    }
     const auto origin = sources_.find(missing.source);
     const bool is_slow =
-        origin != sources_.end() && now < later(origin->second.last_contact, hold_max_);
+        origin != sources_.end() && now_ < later(origin->second.last_contact, hold_max_);
     // The dependency waits at its sender, or is held too and has its own deadline.
-    if (is_slow || holds_causal(missing)) {
-        deadlines_.erase({entry.deadline, id});
-        entry.deadline = later(now, std::max(options_.retransmit_interval, duration(1)));
-        deadlines_.insert({entry.deadline, id});
-        return;
-    }
+    if (is_slow || holds_causal(missing))
+        return postpone(id, std::max(options_.retransmit_interval, duration(1)));
     node_started(missing.source.node, missing.incarnation);
-    source_state& source = sources_[missing.source];
-    source.overtaken = std::max(source.overtaken, missing.sequence);
-    wake({missing.source, 0, 0}, missing);
+    overtake(missing);
+    wake({missing.source, 0, 0}, {missing.source, missing.incarnation, sequence_max});
 }
 
 bool reliable_receiver::holds_causal(const stamped_id& limit) const {

@@ -114,6 +114,7 @@ class reliable_receiver {
         std::uint64_t overtaken = 0;       // causal ones up to here are delivered or refused
         sequence_window window;
         time_point last_contact = time_point::min();
+        time_point absent_until = time_point::min();  // until then, nothing waits for its messages
     };
     /// A message that another one must not overtake.
     struct dependency {
@@ -132,12 +133,16 @@ class reliable_receiver {
     [[nodiscard]] bool is_met(const dependency&) const;
     [[nodiscard]] std::optional<dependency> first_unmet(const stamped_id&,
                                                         const delivery_stamp&) const;
+    /// Like first_unmet(), but gives up the dependencies on absent nodes.
+    [[nodiscard]] std::optional<dependency> first_awaited(const stamped_id&, const delivery_stamp&);
+    void overtake(const stamped_id&);
     void deliver(const stamped_id&);
     void reevaluate(const stamped_id&);
     void wake(const stamped_id& first, const stamped_id& last);
     void abandon_below(const stamped_id& end, reason);
     void abandon(stamped_id, reason);
-    void on_hold_timeout(const stamped_id&, time_point now);
+    void on_hold_timeout(const stamped_id&);
+    void postpone(const stamped_id&, duration);
     [[nodiscard]] bool holds_causal(const stamped_id& limit) const;
 
     node_id self_;
@@ -145,6 +150,7 @@ class reliable_receiver {
     bool has_room_ = true;
     delivery_options options_;
     duration hold_max_;
+    time_point now_{};  // of the last arrival or tick
     std::map<delivery_end, source_state> sources_;
     std::map<stamped_id, held_message> held_;
     // The dependency and id of each held message that is not ready.
