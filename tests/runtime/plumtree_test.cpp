@@ -216,8 +216,8 @@ TEST(plumtree, restarting_nodes_do_not_keep_a_message_indefinitely) {
         all.run(25s);
         all.restart(1 + static_cast<std::size_t>(again % 2));
     }
-    EXPECT_EQ(all.deliveries(), (std::vector<int>{1, 2, 2}))
-        << "who restarts within a minute has it again";
+    EXPECT_EQ(all.deliveries(), (std::vector<int>{1, 3, 2}))
+        << "a node that restarts within 80 s gets it again";
 }
 
 TEST(plumtree, sends_no_request_to_a_lost_neighbour) {
@@ -277,7 +277,7 @@ TEST(plumtree, counts_the_messages_that_it_has_missed) {
     plumtree tree({}, 1);
     for (const std::uint64_t number : {3, 4, 9})
         ASSERT_TRUE(tree.take(node_id("a"), push_of(number), {}));
-    tree.tick(time_point(60s));
+    tree.tick(time_point(80s));
     EXPECT_EQ(tree.take_losses().missed, 4U) << "5 to 8; it may have joined after 2";
 }
 

@@ -115,6 +115,21 @@ TEST(broadcast, reaches_all_nodes_when_each_loses_the_first_copy) {
         EXPECT_EQ(it.numbers("n" + std::to_string(each)), (numbers{7, 7})) << each;
 }
 
+TEST(broadcast, is_repaired_after_a_minute_of_losses_that_close_no_connection) {
+    constexpr int nodes = 20;
+    small_world it(nodes, spawn_broadcaster,
+                   over(overlay_kind::static_links, {contact_named("n1")}));
+    it->run_for(1s);
+    const time_point end = it->now() + 59s;
+    it->find(node_id("n1"))->hooks().install("lossy", [&](direction, const envelope&) {
+        return it->now() < end ? disposition::drop("lost") : disposition::pass();
+    });
+    broadcast_from(it, "n1");
+    it->run_for(80s);
+    for (int each = 2; each <= nodes; ++each)
+        EXPECT_EQ(it.numbers("n" + std::to_string(each)), numbers{7}) << each;
+}
+
 // ---- messages to nodes that are not neighbours --------------------------------------------------
 
 void records(node& here) { here.spawn<recorder>("recorder"); }

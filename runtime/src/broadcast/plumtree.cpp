@@ -264,9 +264,20 @@ void plumtree::tick(time_point now) {
     for (const broadcast_id& each : due) repair(*streams_.at(each), now);
     forget_old(now);
     if (holding_.empty() || compare_at_ > now) return;
+    const time_point previous = compare_at_ - options_.compare_every;
     compare_at_ = later(now, options_.compare_every);
     if (neighbours_.empty()) return;
-    // Round-robin, so that each neighbour gets a summary while a message is retained.
+    // A neighbour may have lost all earlier summaries, so each gets one when a message has been
+    // kept for the promised time. Otherwise they take turns.
+    const auto has_ripened = [&](const std::set<dated_id>& ids) {
+        const auto it = ids.lower_bound({previous - options_.kept_for + duration{1}, {}});
+        return it != ids.end() && later(it->first, options_.kept_for) <= now;
+    };
+    if (has_ripened(confirmed_) || has_ripened(unconfirmed_)) {
+        const summary all = summarize();
+        for (const node_id each : neighbours_) emit(each, all);
+        return;
+    }
     if (last_compared_ == node_id{})
         last_compared_ = neighbours_[random_.below(neighbours_.size())];
     const auto next = std::ranges::upper_bound(neighbours_, last_compared_);

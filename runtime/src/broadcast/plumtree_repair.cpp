@@ -130,8 +130,10 @@ void plumtree::discard(const broadcast_id& id, bool has_expired) {
 }
 
 void plumtree::forget_old(time_point now) {
+    // A third more, for the last summaries and the requests that follow them; see tick().
+    const duration retention = options_.kept_for + options_.kept_for / 3;
     const auto has_expired = [&](const std::set<dated_id>& ids) {
-        return !ids.empty() && later(ids.begin()->first, options_.kept_for) <= now;
+        return !ids.empty() && later(ids.begin()->first, retention) <= now;
     };
     while (has_expired(confirmed_))
         discard(confirmed_.extract(confirmed_.begin()).value().second, true);

@@ -15,8 +15,10 @@ using namespace std::chrono_literals;
 
 /// After an outage, plain messages can meet a connection that is not yet known to be broken.
 constexpr duration reconnection = 15s;
-/// Trees repair the last minute. The overlay needs a part of that to connect again.
-constexpr duration repair = 40s;
+/// Trees repair what was sent within this time before the last fault ended.
+constexpr duration repair = 60s;
+/// By then the overlay has connected again, and the trees reach all subscribers.
+constexpr duration regrowth = 40s;
 
 /// One flow with its ranges.
 class flow_audit {
@@ -158,9 +160,9 @@ class flow_audit {
         if (is_reliable() || !facts_.is_disturbed) return until;
         // A crash ends a subscription, and the new one takes effect when it has reached a peer.
         if (plan_.method == method::publish && has_crashed(receiver))
-            return later(facts_.last_fault, repair);
+            return later(facts_.last_fault, regrowth);
         const time_point forgotten =
-            facts_.has_room ? facts_.last_fault - repair : later(facts_.last_fault, repair);
+            facts_.has_room ? facts_.last_fault - repair : later(facts_.last_fault, regrowth);
         return std::max(until, forgotten);
     }
 
