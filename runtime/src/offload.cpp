@@ -31,7 +31,14 @@ envelope_ptr blocking_work::run() {
 }
 
 void task_port::offload(blocking_work work, clock_port& clock) {
-    clock.start_timer(work.simulated_time, work.run());
+    const detail::fiber* const caller = detail::fiber::running();
+    if (caller == nullptr) return void(clock.start_timer(work.simulated_time, work.run()));
+    // As on a real node, the work has the stack of a thread, not that of the fiber.
+    constexpr std::size_t thread_stack_bytes = 8 << 20;
+    thread_local stack_pool stacks({.stack_bytes = thread_stack_bytes});
+    envelope_ptr result;
+    detail::fiber(stacks, caller->actor(), [&] { result = work.run(); }).resume();
+    clock.start_timer(work.simulated_time, std::move(result));
 }
 
 request_id context::start_work(std::function<void(envelope&)> body, duration simulated_time,

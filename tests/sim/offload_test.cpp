@@ -1,5 +1,6 @@
 // context::offload in simulation.
 
+#include <array>
 #include <stdexcept>
 
 #include <gtest/gtest.h>
@@ -43,6 +44,20 @@ TEST(offload, a_crash_loses_the_result) {
     nodes.restart("n1");
     nodes.finish();
     EXPECT_EQ(nodes.numbers("n1"), numbers{1});
+}
+
+TEST(offload, the_work_of_a_fiber_has_the_stack_of_a_thread) {
+    small_world nodes(1, [](node& here) {
+        here.spawn_fiber("", [](fiber_context& self) {
+            self.note(self.sync_offload([] {
+                std::array<volatile char, 1'000'000> buffer{};
+                buffer.back() = 7;
+                return number{buffer.front() + buffer.back()};
+            }));
+        });
+    });
+    nodes.finish();
+    EXPECT_EQ(nodes.numbers("n1"), numbers{7});
 }
 
 TEST(offload, a_fiber_waits_for_the_result_or_the_exception) {
