@@ -241,7 +241,7 @@ void fiber_context::ask(actor_id target, envelope_ptr&& question, std::uint64_t 
 }
 
 bool fiber_context::has_room(actor_id target, const send_options& options) {
-    return home_->room_for(cell_->id, target, options) != detail::room::none;
+    return !home_->must_wait(cell_->id, target, options);
 }
 
 std::optional<time_point> fiber_context::next_look(time_point begin,

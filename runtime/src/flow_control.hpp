@@ -18,6 +18,12 @@ enum class room : std::uint8_t {
     unknown,  ///< the destination has not answered for silence_max
 };
 
+/// One queue on the way of a message.
+struct queue_state {
+    room state = room::free;
+    std::uint64_t key = 0;  ///< with room::none: equal for senders that wait for the same room
+};
+
 /// The time until a sender that has already waited this long looks again. Polling thus adds a
 /// sixteenth to a wait, and a long wait takes few events.
 [[nodiscard]] inline duration pause_after(duration waited) {
@@ -46,6 +52,10 @@ class flow_control {
     /// Returns false if the message is neither a question nor an answer.
     [[nodiscard]] static bool handle(live_node&, const envelope&);
 
+    [[nodiscard]] static std::uint64_t key_of(actor_id target) {
+        return target.node.bits() * golden_step + target.local;
+    }
+
    private:
     struct account {
         std::uint64_t sent = 0;
@@ -55,9 +65,6 @@ class flow_control {
         std::optional<time_point> unanswered_since{};
         std::optional<time_point> busy_since{};
     };
-    [[nodiscard]] static std::uint64_t key_of(actor_id target) {
-        return target.node.bits() * golden_step + target.local;
-    }
     void ask_if_due(const flow&, account&);
 
     live_node& home_;

@@ -157,6 +157,7 @@ void live_node::end(actor_cell& cell, std::string_view reason) {
     monitors.notify_watchers(cell.id, reason, cell.id);
     if (had_name) monitors.notify_watchers(actor_id{id, cell.name_digest}, reason, cell.id);
     if (links) links->ended(cell.id, reason);
+    if (lines) lines->leave(cell.id);
     monitors.unwatch_all(cell.id);
     if (!cell.has_subscribed) return;
     on_first_thread([actor = cell.id](live_node& first) { first.ensure_broadcast().ended(actor); });

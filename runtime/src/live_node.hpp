@@ -25,6 +25,7 @@
 #include "node_messages.hpp"
 #include "node_monitors.hpp"
 #include "node_peers.hpp"
+#include "waiting_lines.hpp"
 
 namespace partita::detail {
 
@@ -122,9 +123,13 @@ class live_node final : public running_node {
         return settings.causal.value_or(defaults.causal) ||
                settings.reliable.value_or(defaults.reliable);
     }
-    /// Whether a sender that can wait may send now. A reply does not depend on a mailbox.
-    [[nodiscard]] room room_for(actor_id from, actor_id to, const send_options&,
-                                bool is_reply = false);
+    /// The two queues at which a fiber waits: the mailbox of the target, and the way to its node.
+    [[nodiscard]] queue_state mailbox_state(actor_id from, actor_id to, const send_options&);
+    [[nodiscard]] queue_state link_state(actor_id from, actor_id to, const send_options&);
+    [[nodiscard]] bool must_wait(actor_id from, actor_id to, const send_options& settings) {
+        return link_state(from, to, settings).state == room::none ||
+               mailbox_state(from, to, settings).state == room::none;
+    }
     /// See flow_control::count. A node that sends little needs no flow control.
     bool count_sent(const flow& path, std::uint64_t bytes) {
         if (flows) return flows->count(path, bytes);
@@ -223,6 +228,7 @@ class live_node final : public running_node {
     std::unique_ptr<broadcast_layer> broadcast;  ///< likewise
     std::unique_ptr<router> routes;              ///< likewise
     std::unique_ptr<flow_control> flows;         ///< likewise
+    std::unique_ptr<waiting_lines> lines;        ///< likewise
     std::unique_ptr<node_losses> losses;         ///< likewise
     std::uint64_t mailbox_bytes = 0;             ///< of all fibers
     std::unique_ptr<node_links> links;           ///< likewise

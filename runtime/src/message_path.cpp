@@ -47,22 +47,25 @@ void live_node::subscribe(actor_id actor, std::uint64_t topic, bool enable) {
         [=](live_node& first) { first.ensure_broadcast().subscribe(actor, topic, enable); });
 }
 
-room live_node::room_for(actor_id from, actor_id to, const send_options& settings, bool is_reply) {
-    const std::uint64_t key = settings.partition_key.value_or(from.local);
-    if (to.node != id) {
-        if (is_reliable(settings)) {
-            const bool is_congested =
-                delivery && delivery->is_congested(to.node, {settings.channel.hash, key});
-            return is_congested ? room::none : room::free;
-        }
-        const auto hop = next_hop(to.node);
-        if (hop && ports.transport->fill_of(*hop, settings.channel, key).congested())
-            return room::none;
-    }
-    if (!flows || is_reply) return room::free;
-    const room state = flows->room_in({to, settings.channel, key});
+/// A reliable message waits for a remote mailbox in the delivery layer.
+queue_state live_node::mailbox_state(actor_id from, actor_id to, const send_options& settings) {
+    if (!flows || (to.node != id && is_reliable(settings))) return {};
+    const room state =
+        flows->room_in({to, settings.channel, settings.partition_key.value_or(from.local)});
     // Another thread of this node is only busy.
-    return state == room::unknown && to.node == id ? room::none : state;
+    return {state == room::unknown && to.node == id ? room::none : state, flow_control::key_of(to)};
+}
+
+queue_state live_node::link_state(actor_id from, actor_id to, const send_options& settings) {
+    if (to.node == id) return {};
+    const std::uint64_t key = settings.partition_key.value_or(from.local);
+    if (is_reliable(settings))
+        return delivery ? delivery->state_for(to.node, {settings.channel.hash, key})
+                        : queue_state{};
+    const auto hop = next_hop(to.node);
+    if (!hop || !ports.transport->fill_of(*hop, settings.channel, key).congested()) return {};
+    const std::uint32_t connection = lane_of(key, channels.of(settings.channel).parallelism);
+    return {room::none, mix_bits(hop->bits() ^ mix_bits(settings.channel.hash + connection + 1))};
 }
 
 bool live_node::has_room(actor_id address) {

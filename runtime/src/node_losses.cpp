@@ -45,7 +45,7 @@ void node_losses::send_reports() {
         home_.current_event = lost.cause;
         if (sender.node == home_.id) {
             notify_here(sender, {destination, type, 0, reason}, lost.count);
-        } else if (home_.room_for(home_.address(), sender, options) == room::none) {
+        } else if (home_.must_wait(home_.address(), sender, options)) {
             unreported_.try_emplace(key, tally{0, lost.cause}).first->second.count += lost.count;
         } else {
             envelope_ptr report =

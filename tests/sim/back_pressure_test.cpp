@@ -100,6 +100,45 @@ TEST(back_pressure, reaches_a_sending_fiber_from_a_slow_mailbox) {
     }
 }
 
+TEST(back_pressure, many_waiting_fibers_keep_a_slow_reader_busy) {
+    for (const char* const target : {"n1", "n2"}) {
+        for (const bool reliable : {false, true}) {
+            tally counts;
+            small_world it(2, slow_readers(counts), limited(counts));
+            std::vector<actor_id> senders;
+            senders.reserve(total);
+            for (std::int64_t each = 0; each < total; ++each) {
+                senders.push_back(
+                    it->find(node_id("n1"))->spawn_fiber("", [&](fiber_context& self) {
+                        self.send(actor_at(target, "reader"), number{}, {.reliable = reliable});
+                    }));
+            }
+            // The line goes on without those that end in it.
+            it->find(node_id("n1"))->spawn<starter>("", [&](context& self) {
+                for (std::size_t each = 0; each < senders.size() / 2; ++each)
+                    self.stop_actor(senders[each], end_reason::kill);
+            });
+            it->run_for(total * 1ms * 2 / 3);
+            EXPECT_GE(counts.received[target], total / 2) << target << reliable;
+        }
+    }
+}
+
+TEST(back_pressure, a_reliable_message_may_need_longer_than_the_limit_of_absence) {
+    tally counts;
+    world_options options = limited(counts, {});
+    options.link = {.bandwidth = 1'000};
+    small_world it(
+        2, [](node& here) { here.spawn<recorder>("recorder"); }, options);
+    it->find(node_id("n1"))->spawn<starter>("", [](context& self) {
+        self.send(actor_at("n2", "recorder"), word{std::string(500'000, 'x')}, {.reliable = true});
+        self.send(actor_at("n2", "recorder"), number{1}, {.reliable = true});
+    });
+    it.finish();
+    EXPECT_EQ(it.numbers("n2"), std::vector<std::int64_t>{1});
+    EXPECT_EQ(counts.logged, 0U);
+}
+
 TEST(back_pressure, a_handler_is_notified_of_each_message_that_it_loses) {
     for (const char* const target : {"n1", "n2", "n4"}) {
         for (const bool reliable : {false, true}) {

@@ -160,6 +160,19 @@ void fiber_cell::notify(detail::live_node& home, const undelivered& notice, std:
     if (count != 0) add_notice(home, std::move(message), count);
 }
 
+void fiber_cell::start_deadline(detail::live_node& home, duration delay) {
+    envelope_ptr wake = home.ports.envelopes->make();
+    wake->source = wake->destination = id;
+    wake->is_timer = true;
+    deadline_ = home.actor_clock->start_timer(delay, std::move(wake));
+}
+
+void fiber_cell::end_pause(detail::live_node& home) {
+    if (awaited_ == nullptr || home.stopping) return;
+    home.actor_clock->cancel_timer(deadline_);
+    start_deadline(home, duration{0});
+}
+
 // Inlined by force: see fiber::resume.
 [[gnu::always_inline]] inline envelope_ptr fiber_cell::wait(detail::live_node& home,
                                                             const detail::awaited& filter,
@@ -170,13 +183,8 @@ void fiber_cell::notify(detail::live_node& home, const undelivered& notice, std:
         set_origin(*match.message);
         return std::move(match.message);
     }
-    if (deadline && !home.stopping) {
-        envelope_ptr wake = home.ports.envelopes->make();
-        wake->source = wake->destination = id;
-        wake->is_timer = true;
-        const duration left = std::max(*deadline - home.actor_clock->now(), duration{0});
-        deadline_ = home.actor_clock->start_timer(left, std::move(wake));
-    }
+    if (deadline && !home.stopping)
+        start_deadline(home, std::max(*deadline - home.actor_clock->now(), duration{0}));
     awaited_ = &filter;
     fiber_->suspend();
     awaited_ = nullptr;
@@ -188,18 +196,40 @@ void fiber_cell::notify(detail::live_node& home, const undelivered& notice, std:
     return std::move(arrived_);
 }
 
-detail::room fiber_cell::wait_for_room(detail::live_node& home, actor_id target,
-                                       const send_options& options, bool is_reply,
-                                       std::optional<time_point> deadline) {
-    for (duration waited{0};;) {
-        const detail::room state = home.room_for(id, target, options, is_reply);
-        if (state != detail::room::none || !alive) return state;
-        duration pause = detail::pause_after(waited);
+template <typename Look>
+detail::room fiber_cell::wait_in_line(detail::live_node& home, const Look& look,
+                                      std::optional<time_point> deadline) {
+    detail::queue_state queue = look();
+    if (queue.state != detail::room::none) [[likely]]
+        return queue.state;
+    if (!home.lines) home.lines = std::make_unique<detail::waiting_lines>(home);
+    bool was_first = false;
+    for (duration waited{0}; queue.state == detail::room::none && alive; queue = look()) {
+        const bool is_first = home.lines->stand_in(queue.key, *this);
+        if (std::exchange(was_first, is_first) != is_first) waited = {};
+        // The others look only because their message may now take another way.
+        duration pause = is_first ? detail::pause_after(waited)
+                                  : std::max<duration>(waited / 4, std::chrono::seconds(1));
         if (deadline) pause = std::min(pause, *deadline - home.actor_clock->now());
-        if (pause <= duration{0}) return state;
+        if (pause <= duration{0}) break;
         wait_for(home, pause);
         waited += pause;
     }
+    home.lines->leave(id);
+    return queue.state;
+}
+
+/// It does not return to the mailbox, because whole lines would move between the two queues. A
+/// reply does not depend on a mailbox.
+detail::room fiber_cell::wait_for_room(detail::live_node& home, actor_id target,
+                                       const send_options& options, bool is_reply,
+                                       std::optional<time_point> deadline) {
+    using detail::room;
+    const auto mailbox = [&] { return home.mailbox_state(id, target, options); };
+    const auto link = [&] { return home.link_state(id, target, options); };
+    const room state = is_reply ? room::free : wait_in_line(home, mailbox, deadline);
+    if (state == room::none || wait_in_line(home, link, deadline) == room::none) return room::none;
+    return state;
 }
 
 void fiber_cell::send(detail::live_node& home, actor_id target, envelope_ptr&& message,

@@ -91,6 +91,8 @@ class fiber_cell final : public actor_cell {
     [[nodiscard]] fiber_cell* as_fiber() override { return this; }
 
     [[nodiscard]] std::uint64_t mailbox_bytes() const { return mailbox_ ? mailbox_->bytes() : 0; }
+    /// Ends the current wait_for() after this event.
+    void end_pause(detail::live_node&);
 
     // The following five must be called on this actor's fiber.
 
@@ -110,6 +112,11 @@ class fiber_cell final : public actor_cell {
 
    private:
     [[nodiscard]] static bool matches(const detail::awaited&, const envelope&);
+    void start_deadline(detail::live_node&, duration);
+    /// Waits while `look` returns a queue_state without room.
+    template <typename Look>
+    [[nodiscard]] detail::room wait_in_line(detail::live_node&, const Look& look,
+                                            std::optional<time_point> deadline);
     [[nodiscard]] detail::mailbox& ensure_mailbox(detail::live_node&);
     void add_notice(detail::live_node&, envelope_ptr, std::uint64_t count);
     void enqueue(detail::live_node&, envelope_ptr&&, event_kind);

@@ -104,11 +104,12 @@ void delivery_layer::send(envelope_ptr&& message, bool causal, bool is_published
     send_waiting();
 }
 
-bool delivery_layer::is_congested(node_id target, const delivery_lane& lane) const {
+queue_state delivery_layer::state_for(node_id target, const delivery_lane& lane) const {
     const reliable_sender* const sender = core_.sender_to(target);
-    if (sender == nullptr) return false;
-    const std::uint64_t limit = home_.options.limits.unacknowledged;
-    return sender->outstanding_bytes() > (sender->has_outstanding(lane) ? limit / 2 : limit);
+    if (sender == nullptr) return {};
+    const std::uint64_t parts = sender->has_outstanding(lane) ? 2 : 1;
+    if (sender->outstanding_bytes() <= home_.options.limits.unacknowledged / parts) return {};
+    return {room::none, mix_bits(target.bits()) + parts};
 }
 
 void delivery_layer::send_waiting() {
@@ -141,6 +142,12 @@ void delivery_layer::transmit(const delivery_core::transmission& attempt) {
         copy->channel = original.channel;
         copy->partition_key = original.partition_key;
         copy->is_paced = true;
+        // The peer cannot answer while the message is still leaving through a narrow link.
+        const node_id peer = attempt.id.to;
+        if (home_.is_neighbour(peer) &&
+            home_.ports.transport->fill_of(peer, copy->channel, copy->partition_key).waiting >=
+                original.payload.size())
+            heard_from(peer, true);
     }
     const std::shared_ptr<delivery_stamp> stamp = core_.stamp_of(attempt);
     stamp->is_published = it->second.is_published;

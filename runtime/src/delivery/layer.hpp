@@ -18,7 +18,7 @@ class delivery_layer {
     void send(envelope_ptr&&, bool causal, bool is_published);
     /// Whether a sender that can wait should do so. Above half the limit, only those wait that have
     /// a part in the backlog.
-    [[nodiscard]] bool is_congested(node_id, const delivery_lane&) const;
+    [[nodiscard]] queue_state state_for(node_id, const delivery_lane&) const;
     /// See delivery_core::heard_from.
     void heard_from(node_id peer, bool is_answer) {
         core_.heard_from(peer, is_answer, home_.now());
