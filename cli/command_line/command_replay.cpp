@@ -144,7 +144,7 @@ int replay_one(const session& invocation, const replay_arguments& args) {
     const auto text = tapes.empty() ? recording_in(args.target) : std::nullopt;
     if (text || !tapes.empty()) {
         if (args.log_stderr) throw failure("--log-stderr: expected a schedule, not a recording");
-        if (args.debug.runs_here())
+        if (args.debug.until || (text && args.debug.runs_here()))
             throw failure("--here, --until: expected a schedule, not a recording");
         if (args.html) {
             auto [subject, code] = text
@@ -153,7 +153,7 @@ int replay_one(const session& invocation, const replay_arguments& args) {
             write_page(*args.html, diagnose(std::move(subject)));
         }
         const recording_replay_options options{isolation.watchdog, args.debug.trace, args.json,
-                                               args.debug.no_color};
+                                               args.debug.no_color, args.debug.runs_here()};
         return text ? replay_recording(invocation, *text, args.target, options)
                     : replay_incident(invocation, tapes, options);
     }

@@ -1,7 +1,12 @@
 #include <cli/recordings/incident_replay.hpp>
 
+#include <sys/mman.h>
+
 #include <algorithm>
+#include <atomic>
+#include <filesystem>
 #include <memory>
+#include <new>
 #include <set>
 
 #include <cli/recordings/incident_trace.hpp>
@@ -23,8 +28,23 @@ namespace {
 struct incident {
     application app;
     std::vector<std::string> tapes;  ///< those of one node are in their order
+    std::vector<fatal_input> fatal;  ///< for each tape
     partita::schedule schedule;      ///< only names the application
 };
+
+/// Where a replay is.
+struct position {
+    std::atomic<std::uint64_t> tape{0};
+    std::atomic<std::uint64_t> input{0};  ///< see play(); 0 between tapes
+};
+
+/// Returns one that workers share with this process.
+std::shared_ptr<position> shared_position() {
+    void* const memory =
+        mmap(nullptr, sizeof(position), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (memory == MAP_FAILED) throw std::bad_alloc();
+    return {new (memory) position, [](position* it) { munmap(it, sizeof(position)); }};
+}
 
 incident incident_in(const session& invocation, const std::vector<std::string>& paths) {
     incident result;
@@ -49,13 +69,18 @@ incident incident_in(const session& invocation, const std::vector<std::string>& 
     }
     std::ranges::stable_sort(result.tapes, {},
                              [](const std::string& it) { return setup_in(it).incarnation; });
+    result.fatal.resize(result.tapes.size());
     return result;
 }
 
-std::vector<played_node> play_all(const incident& input) {
+std::vector<played_node> play_all(const incident& input, position& current) {
     std::vector<played_node> all;
     all.reserve(input.tapes.size());
-    for (const std::string& each : input.tapes) all.push_back(play(input.app, each));
+    for (std::size_t tape = 0; tape < input.tapes.size(); ++tape) {
+        current.tape = tape;
+        all.push_back(play(input.app, input.tapes[tape], input.fatal[tape], current.input));
+        current.input = 0;
+    }
     return all;
 }
 
@@ -96,8 +121,8 @@ struct incident_output {
 PARTITA_MESSAGE(incident_output, text, notices, code)
 
 incident_output replay_incident_here(const incident& input, const recording_replay_options& options,
-                                     const table_options& table) {
-    const std::vector<played_node> all = play_all(input);
+                                     const table_options& table, position& current) {
+    const std::vector<played_node> all = play_all(input, current);
     outcome result = merged_outcome(all);
     std::vector<recording_difference> differences;
     std::set<node_id> nodes;
@@ -125,21 +150,28 @@ incident_output replay_incident_here(const incident& input, const recording_repl
     return output;
 }
 
-/// A failure cannot leave a worker, so it travels as an output with the code for bad input.
+/// If an input ends the worker, notes it as fatal and begins again. A failure cannot leave a
+/// worker, so it travels as an output with the code for bad input.
 tl::expected<incident_output, worker_end> replay_incident_isolated(
-    const incident& input, const recording_replay_options& options) {
+    incident& input, const recording_replay_options& options) {
     const table_options table = table_for_output(options.no_color);  // the worker has no terminal
-    auto output = call_in_worker<incident_output>(
-        [&]() -> incident_output {
-            try {
-                return replay_incident_here(input, options, table);
-            } catch (const failure& error) {
-                return {error.what(), {}, exit_code::bad_input};
-            }
-        },
-        options.watchdog);
-    if (output && output->code == exit_code::bad_input) throw failure(output->text);
-    return output;
+    const std::shared_ptr<position> current = shared_position();
+    const auto replay = [&]() -> incident_output {
+        try {
+            return replay_incident_here(input, options, table, *current);
+        } catch (const failure& error) {
+            return {error.what(), {}, exit_code::bad_input};
+        }
+    };
+    for (;;) {
+        auto output = options.runs_here ? replay()
+                                        : call_in_worker<incident_output>(replay, options.watchdog);
+        if (output && output->code == exit_code::bad_input) throw failure(output->text);
+        if (output || output.error().is_defect || current->input == 0) return output;
+        fatal_input& fatal = input.fatal.at(current->tape);
+        if (fatal.number != 0) return output;
+        fatal = {current->input.exchange(0), output.error().kind};
+    }
 }
 
 struct ended_incident_report {
@@ -157,12 +189,14 @@ std::vector<std::string> node_recordings_in(const std::string& target,
     const auto other = std::ranges::find_if_not(paths, is_node_recording);
     if (other == paths.end()) return paths;
     if (more.empty()) return {};
+    if (!std::filesystem::exists(*other)) throw failure(*other + ": no such recording");
     throw failure(*other + ": expected one ID or FILE, or only recordings of `node --record`");
 }
 
 int replay_incident(const session& invocation, const std::vector<std::string>& paths,
                     const recording_replay_options& options) {
-    const auto output = replay_incident_isolated(incident_in(invocation, paths), options);
+    incident input = incident_in(invocation, paths);
+    const auto output = replay_incident_isolated(input, options);
     if (output) {
         print_with_table(output->text);
         return output->code;
@@ -175,7 +209,7 @@ int replay_incident(const session& invocation, const std::vector<std::string>& p
 std::pair<why_subject, int> incident_subject(const session& invocation,
                                              const std::vector<std::string>& paths,
                                              const isolation_options& isolation) {
-    const auto input = std::make_shared<const incident>(incident_in(invocation, paths));
+    const auto input = std::make_shared<incident>(incident_in(invocation, paths));
     why_subject subject{input->app, input->schedule, isolation};
     subject.has_schedule = false;
     std::vector<std::string> words{invocation.program, "replay"};
@@ -198,7 +232,10 @@ std::pair<why_subject, int> incident_subject(const session& invocation,
     subject.notices = output->notices;
     if (output->code == exit_code::nondeterministic)
         subject.notices.emplace_back("This replay diverged from the recording, and ends there.");
-    subject.recorded = [input](const application&) { return merged_outcome(play_all(*input)); };
+    subject.recorded = [input](const application&) {
+        position current;
+        return merged_outcome(play_all(*input, current));
+    };
     return {subject, output->code};
 }
 

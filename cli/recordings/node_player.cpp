@@ -18,6 +18,8 @@
 namespace partita::cli {
 namespace {
 
+constexpr std::size_t content_bytes_max = 200;
+
 /// A type that another build has sent.
 struct other_build_type : message_type {
     explicit other_build_type(recorded_type source, std::optional<detail::message_layout> parsed)
@@ -76,12 +78,17 @@ class node_player final : private port_tape {
         result_.end = end;
     }
 
-    played_node run() {
-        if (peek()) {
-            take();
-            start();
+    played_node run(const fatal_input& fatal, std::atomic<std::uint64_t>& input) {
+        for (input = 1; !is_over_ && peek(); ++input) {
+            if (input == fatal.number) {
+                record_crash(fatal.kind);
+            } else if (input == 1) {
+                take();
+                start();
+            } else {
+                apply_next();
+            }
         }
-        while (!is_over_ && peek()) apply_next();
         halt();
         node_.reset();
         result_.last = now_;
@@ -167,6 +174,33 @@ class node_player final : private port_tape {
         end_input();
     }
 
+    /// Takes the place of the next input.
+    void record_crash(const std::string& kind) {
+        const tape_item item = take();
+        skip_times();
+        const auto input = static_cast<tape_input>(item.number);
+        const bool has_message = item.kind == tape_kind::input &&
+                                 (input == tape_input::message || input == tape_input::local ||
+                                  input == tape_input::timer || input == tape_input::request);
+        std::string text = kind;
+        event_id cause;
+        if (has_message) {
+            unpacker fields(item.bytes);
+            fields.number();
+            fields.bytes();
+            const envelope_ptr message = envelope_in(fields);
+            const event_kind arrival = message->is_timer ? event_kind::fire : event_kind::deliver;
+            if (input != tape_input::request) {
+                cause = result_.trace.append({arrival, now_, result_.id, message->destination,
+                                              message.get(), own_id(message->cause), ""});
+            }
+            if (message->type != nullptr)
+                text += ": while it handled " + clipped(message->text(), content_bytes_max);
+        }
+        result_.trace.append({event_kind::failure, now_, result_.id, {}, nullptr, cause, text});
+        halt();
+    }
+
     void end_input() {
         if (is_over_) return;
         skip_times();
@@ -249,7 +283,6 @@ class node_player final : private port_tape {
         std::uint64_t step = 1;
         if (peek()) {
             if (!is_next(tape_kind::event) || peek()->bytes != event_summary(event)) {
-                constexpr std::size_t content_bytes_max = 200;
                 const std::string content =
                     event.message != nullptr ? event.message->text() : std::string(event.text);
                 diverge(std::string(to_text(event.kind)) + " " +
@@ -259,12 +292,17 @@ class node_player final : private port_tape {
             step = take().number;
         }
         trace_event own = event;
-        const auto cause = std::ranges::lower_bound(ids_, event.cause.value);
-        const bool has_cause = cause != ids_.end() && *cause == event.cause.value;
-        own.cause = {has_cause ? static_cast<std::uint64_t>(cause - ids_.begin()) + 1 : 0};
+        own.cause = own_id(event.cause);
         result_.trace.append(own);
         ids_.push_back((ids_.empty() ? 0 : ids_.back()) + step);
         return {ids_.back()};
+    }
+
+    /// The id in the replayed trace; null if that lacks the event.
+    [[nodiscard]] event_id own_id(event_id recorded) const {
+        const auto it = std::ranges::lower_bound(ids_, recorded.value);
+        if (it == ids_.end() || *it != recorded.value) return {};
+        return {static_cast<std::uint64_t>(it - ids_.begin()) + 1};
     }
 
     /// Gives served_command the ids of the replayed trace.
@@ -301,8 +339,9 @@ recorded_setup setup_in(std::string_view tape) {
     return wire_value<recorded_setup>(unpacker(tape).item().bytes);
 }
 
-played_node play(const application& app, std::string_view tape) {
-    return node_player(app, tape).run();
+played_node play(const application& app, std::string_view tape, const fatal_input& fatal,
+                 std::atomic<std::uint64_t>& input) {
+    return node_player(app, tape).run(fatal, input);
 }
 
 }  // namespace partita::cli

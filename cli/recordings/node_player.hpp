@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -32,11 +33,19 @@ struct played_node {
     std::optional<recording_difference> difference{};  ///< the replay has stopped there
 };
 
+/// The input at which an earlier replay of a tape has ended its process.
+struct fatal_input {
+    std::uint64_t number = 0;  ///< from 1, which is the start of the node; 0: none
+    std::string kind{};        ///< see worker_end::kind
+};
+
 /// Throws failure.
 [[nodiscard]] recorded_setup setup_in(std::string_view tape);
 
 /// Runs the node's code on the recorded inputs, in this process and without sockets, files or real
-/// time. Compares each event with the recorded one. Throws failure.
-[[nodiscard]] played_node play(const application&, std::string_view tape);
+/// time. Compares each event with the recorded one. Counts in `input` the inputs that it begins,
+/// and records a failure in place of the fatal one. Throws failure.
+[[nodiscard]] played_node play(const application&, std::string_view tape, const fatal_input&,
+                               std::atomic<std::uint64_t>& input);
 
 }  // namespace partita::cli

@@ -17,6 +17,7 @@ struct recording_replay_options {
     bool trace = false;
     bool json = false;
     bool no_color = false;
+    bool runs_here = false;  ///< without a worker, for a debugger; only for replay_incident()
 };
 
 /// The last lines of a replay.
