@@ -348,7 +348,7 @@ void declare(declaration& parser, node_arguments& args) {
                   args.node.threads);
     parser.duration(
         {"--busy-poll", "DURATION",
-         "How long a thread polls for work before it sleeps (default: 50us); 0 disables polling"},
+         "How long a thread polls for work before it sleeps (default: 50us); 0s disables polling"},
         {0ns, 1s}, args.node.busy_poll);
     parser.word({"--data", "DIR", "Storage directory (default: partita.data/CLUSTER/APP/NAME)"},
                 args.node.storage_directory);
@@ -364,7 +364,7 @@ void declare(declaration& parser, node_arguments& args) {
     parser.output({"--trace", "FILE", "Write the trace to FILE when the node stops"}, args.trace);
     parser.path({"--record", "FILE", "Record the node as it runs, for replay and why"},
                 args.record);
-    parser.number({"--record-bytes-max", "N", "Size at which the recording ends (default: 64 MiB)"},
+    parser.number({"--record-bytes-max", "N", "Bytes at which the recording ends (default: 2^26)"},
                   {4096, tape_bytes_max}, args.record_bytes_max);
     parser.word(
         {"--metrics", "HOST:PORT", "Serve metrics for Prometheus at http://HOST:PORT/metrics"},

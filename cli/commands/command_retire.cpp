@@ -1,4 +1,5 @@
 #include <chrono>
+#include <optional>
 #include <string>
 
 #include <cli/nodes/asking.hpp>
@@ -13,31 +14,33 @@ namespace {
 
 struct retire_arguments {
     std::string address;
-    std::string name;
+    std::optional<std::string> name;
     client_arguments client;
     bool json = false;
 };
 
 struct retire_report {
     std::string retired;
+    bool confirmed = false;
 };
-PARTITA_MESSAGE(retire_report, retired)
+PARTITA_MESSAGE(retire_report, retired, confirmed)
 
 int retire_member(const retire_arguments& args) {
     constexpr duration retirement_max = 10s;
+    if (args.name && args.name->empty()) throw failure("NAME is empty: expected a member");
     const auto node = value_or_throw(client::open(args.client.connection_to(args.address)));
-    const retire_answer answer =
-        value_or_throw(node->ask<retire_answer>(retire_request{args.name}, retirement_max));
+    const retire_request request{args.name.value_or("")};
+    const auto answer = value_or_throw(node->ask<retire_answer>(request, retirement_max));
     if (!answer.refused.empty()) throw failure(answer.refused);
-    if (!answer.was_known)
-        complain(args.address + " knows only its neighbours, and cannot check the name " +
-                 answer.name);
     if (args.json) {
-        print_json(retire_report{answer.name});
-    } else {
+        print_json(retire_report{answer.name, answer.was_known});
+    } else if (answer.was_known) {
         print(answer.name + " has left the cluster\n");
+    } else {
+        print("cannot tell: " + args.address + " has announced the removal, but knows only its " +
+              "neighbours, and " + answer.name + " is none; ask a neighbour of it\n");
     }
-    return exit_code::holds;
+    return answer.was_known ? exit_code::holds : exit_code::inconclusive;
 }
 
 }  // namespace

@@ -32,7 +32,7 @@ overlay_options overlay_in(const application& application, const node_setup& set
     overlay_options options = value_or_throw(parse_overlay(setup.overlay, application.overlays));
     if (row_of(options).takes_all) {
         throw failure("--overlay " + setup.overlay +
-                      ": expected an overlay that can be joined; this one needs all member names");
+                      ": cannot be joined; start with full-mesh, then use the command `switch`");
     }
     for (const std::string& each : setup.contacts) {
         if (const auto read = parse_address(each); !read) throw failure("--join: " + read.error());
@@ -143,7 +143,7 @@ std::string hosted_application::naming_problem(const settings& parameters) const
     if (follows_overlay || !parse_number(parameters.value("nodes")) ||
         std::ranges::count(nodes, node_id(name)) != 0)
         return {};
-    return app_.name + " waits for the nodes " + joined_names(nodes, &node_id::name) +
+    return app_.name + " assumes the nodes " + joined_names(nodes, &node_id::name) +
            ", but this node is " + name + ": start each node with nodes=" + name +
            ",... or with --first " + parameters.value("nodes");
 }

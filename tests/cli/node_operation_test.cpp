@@ -4,6 +4,7 @@
 
 #include <array>
 #include <csignal>
+#include <cstdlib>
 #include <map>
 #include <memory>
 
@@ -35,6 +36,7 @@ struct keeper {
     void on_start(context& self) { word = self.storage().value_of(name).value_or("nothing"); }
     receipt on_call(context&, const order& request) {
         if (request.word == "throw") throw std::runtime_error("a bad word");
+        if (request.word == "abort") std::abort();
         if (request.word == "block") await_file("unblock");
         if (request.word == "leak") return {std::to_string(::getpid())};
         return {std::exchange(word, request.word)};
@@ -212,8 +214,26 @@ TEST(node_recording, replays_several_nodes_or_one_without_its_peer) {
     expect_output(call(here, "replay one two --trace"), 1, {"equal: ", " on 2 nodes\n"});
     expect_output(call(here, "why one two --html page.html"), 1,
                   {"first-node sends", "order{word: \"throw\"}"});
+    expect_output(call(here, "replay one --here"), 0, {"equal: "});
     expect_output(call(here, "replay one one"), 2, {"given twice"});
     expect_output(call(here, "replay one secret"), 2, {"secret: expected one ID or FILE"});
+}
+
+TEST(node_recording, shows_what_happened_before_and_after_a_crash) {
+    const test_directory here;
+    const std::string flags = "--data data --record tape";
+    {
+        const service_node n1(here, "n1", flags);
+        EXPECT_EQ(n1.ask("tell a one"), "nothing");
+        expect_output(call(here, "ask " + n1.address + " tell a abort"), 4, {});
+    }
+    const service_node n1(here, "n1", flags);
+    EXPECT_EQ(n1.ask("tell b two"), "nothing");
+    n1.end(SIGTERM);
+    expect_output(call(here, "replay tape"), 1,
+                  {"n1: signal SIGABRT: while it handled order{word: \"abort\"}",
+                   "tell a one : ok nothing", "tell b two : ok nothing"});
+    expect_output(call(here, "why tape"), 1, {"tell a abort", "SIGABRT"});
 }
 
 TEST(node_recording, reports_a_replay_that_differs) {
@@ -332,16 +352,17 @@ TEST(retire_command, removes_a_stopped_member_or_the_node_itself) {
     n2.expect_log("n3 left");
     expect_output(call(here, "retire " + n1.address + " n3"), 2,
                   {"n1 has no member 'n3': expected one of n1, n2\n"});
-    expect_output(call(here, "retire --json " + n2.address), 0, {"{\"retired\":\"n2\"}\n"});
+    expect_output(call(here, "retire --json " + n2.address), 0,
+                  {"{\"retired\":\"n2\",\"confirmed\":true}\n"});
     n1.expect_log("n2 left");
 }
 
-TEST(retire_command, with_partial_views_warns_of_a_name_that_it_cannot_check) {
+TEST(retire_command, with_partial_views_cannot_tell_whether_a_distant_node_has_left) {
     const test_directory here;
     const service_node n1(here, "n1", "--overlay hyparview");
     const service_node n2(here, "n2", "--overlay hyparview --join " + n1.address);
     n1.expect_log("n2 added as a neighbour");
-    expect_output(call(here, "retire " + n1.address + " n7"), 0, {"cannot check the name n7"});
+    expect_output(call(here, "retire " + n1.address + " n7"), 4, {"cannot tell", "n7 is none"});
     expect_output(call(here, "retire " + n1.address + " n2"), 0, {"n2 has left"});
     n1.expect_log("n2 removed as a neighbour");
 }

@@ -213,7 +213,7 @@ TEST_F(user_input, a_node_with_an_unexpected_name_reports_the_flags_to_use) {
     const background_program node(here, "node", words("node --app kv --name kv-0"));
     ASSERT_TRUE(node.prints(" listening on "));
     const std::string advice =
-        "kv waits for the nodes n1, n2, n3, but this node is kv-0: start each node with nodes=";
+        "kv assumes the nodes n1, n2, n3, but this node is kv-0: start each node with nodes=";
     EXPECT_THAT(node.err(), HasSubstr(advice));
     EXPECT_THAT(here.call({"ask", words(node.out()).back(), "write", "x", "1"}).out,
                 HasSubstr(advice));
