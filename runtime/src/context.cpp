@@ -141,6 +141,11 @@ void context::publish_envelope(std::string_view topic, envelope_ptr message,
         copy->delivery = std::move(stamp);
         send_envelope(detail::topic_address(each, hash), std::move(copy), options);
     }
+    if (options.causal.value_or(false)) {
+        auto stamp = std::make_shared<delivery_stamp>();
+        stamp->causal.emplace();  // see subscriber_table::send_locally
+        message->delivery = std::move(stamp);
+    }
     start_here(*home_, *cell_, std::move(message), hash, false);
 }
 void context::subscribe(std::string_view topic) {

@@ -94,6 +94,10 @@ void live_node::send(actor_id from, actor_id to, envelope_ptr&& message,
     message->partition_key = settings.partition_key.value_or(from.local);
     if (to.node == id) {
         message->cause = record(event_kind::local, message.get(), from, current_event);
+        if ((!channels.plain() || settings.causal) &&
+            settings.causal.value_or(channels.of(settings.channel).causal) &&
+            ports.tasks->threads() == 1) [[unlikely]]
+            ensure_delivery().keep_local(*message);
         return ports.tasks->post(std::move(message));
     }
     if (!channels.plain() || settings.reliable || settings.causal) [[unlikely]] {
@@ -264,6 +268,7 @@ void live_node::deliver_to_layer(const envelope& message) {
 
 void live_node::receive_stamped(envelope_ptr&& message) {
     const delivery_stamp& stamp = *message->delivery;
+    if (delivery_layer::is_kept(*message)) return ensure_delivery().release_local(stamp.sequence);
     if (stamp.tree) return ensure_broadcast().receive(std::move(message));
     if (stamp.version == 0) return ensure_delivery().receive(std::move(message));
     if (ensure_router().is_overtaken(*message)) return drop(*message, queue_gate::obsolete);
@@ -354,7 +359,11 @@ void running_node::deliver_local(envelope_ptr message) {
     const input_scope input(*this, node_input::kind::local, message.get());
     auto& self = static_cast<detail::live_node&>(*this);
     if (gate_ != nullptr) gate_->before_local(*message);
-    if (!self.stopping) self.dispatch(std::move(message), event_kind::deliver);
+    if (detail::delivery_layer::is_kept(*message) && self.delivery) [[unlikely]] {
+        self.delivery->release_local(message->delivery->sequence);
+    } else if (!self.stopping) {
+        self.dispatch(std::move(message), event_kind::deliver);
+    }
     if (gate_ != nullptr) gate_->handled(self.id);
 }
 

@@ -338,6 +338,29 @@ TEST(causal, waits_only_once_for_the_many_causes_of_a_crashed_node) {
     }
 }
 
+TEST(causal, the_effect_waits_for_a_cause_in_the_queue_of_its_own_node) {
+    envelope_ptr late;
+    world_options options = known_incarnations();
+    options.admits_local = [&](envelope_ptr& message) {
+        if (*message->type != message_type_of<number>) return true;
+        late = std::move(message);
+        return false;
+    };
+    small_world it(
+        2, [](node& here) { here.spawn<recorder>("recorder"); }, options);
+    it->find(node_id("n2"))->spawn_fiber("relay", [](fiber_context& self) {
+        if (self.receive<tick>()) self.send(actor_at("n1", "recorder"), number{2}, causally);
+    });
+    it->find(node_id("n1"))->spawn<starter>("", [](context& self) {
+        self.send(self.local("recorder"), number{1}, causally);
+        self.send(actor_at("n2", "relay"), tick{}, causally);
+    });
+    it.finish();
+    ASSERT_TRUE(late);
+    it->find(node_id("n1"))->deliver_local(std::move(late));
+    EXPECT_EQ(it.numbers("n1"), (numbers{1, 2}));
+}
+
 TEST(causal, is_for_one_incarnation_of_its_destination) {
     small_world it = triangle{causally, true}();
     it->run_for(500ms);

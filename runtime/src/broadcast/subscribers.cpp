@@ -1,5 +1,7 @@
 #include "broadcast/subscribers.hpp"
 
+#include <partita/runtime/detail/delivery_stamp.hpp>
+
 #include "live_node.hpp"
 
 namespace partita::detail {
@@ -48,8 +50,12 @@ void subscriber_table::count(actor_id recipient, std::uint64_t weight, std::uint
 }
 
 void subscriber_table::send_locally(const envelope& message, std::uint64_t topic) {
+    send_options options{.channel = message.channel};
+    if (message.delivery && message.delivery->causal) options.causal = true;
     for (const actor_id each : recipients(topic_key(topic), time_point::max())) {
-        home_.send(message.source, each, home_.clone(message), {.channel = message.channel});
+        envelope_ptr copy = home_.clone(message);
+        if (options.causal) copy->delivery.reset();
+        home_.send(message.source, each, std::move(copy), options);
         count(each, weight_of(message), topic_key(topic));
     }
 }

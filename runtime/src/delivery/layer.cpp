@@ -104,6 +104,22 @@ void delivery_layer::send(envelope_ptr&& message, bool causal, bool is_published
     send_waiting();
 }
 
+void delivery_layer::keep_local(envelope& message) {
+    local_.push_back(home_.clone(message));
+    auto stamp = std::make_shared<delivery_stamp>();
+    stamp->sequence = ++last_local_;
+    stamp->causal.emplace();
+    message.delivery = std::move(stamp);
+}
+
+void delivery_layer::release_local(std::uint64_t sequence) {
+    while (!home_.stopping && !local_.empty() && last_local_ - local_.size() < sequence) {
+        envelope_ptr message = std::move(local_.front());
+        local_.pop_front();
+        home_.deliver_released(std::move(message));
+    }
+}
+
 queue_state delivery_layer::state_for(node_id target, const delivery_lane& lane) const {
     const reliable_sender* const sender = core_.sender_to(target);
     if (sender == nullptr) return {};
@@ -202,6 +218,7 @@ acknowledgement& delivery_layer::answer_to(const envelope& message, answers& rep
 void delivery_layer::hand_over(envelope_ptr&& message, answers& replies) {
     answer_to(*message, replies).reached.push_back(message->delivery->sequence);
     message->is_paced = true;
+    if (message->delivery->causal) release_local(last_local_);
     home_.deliver_released(std::move(message));
 }
 

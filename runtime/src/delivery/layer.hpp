@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <utility>
 
@@ -16,6 +17,15 @@ class delivery_layer {
     explicit delivery_layer(live_node&);
 
     void send(envelope_ptr&&, bool causal, bool is_published);
+    /// Keeps a copy of a causal message within this node, and numbers the original. That may wait
+    /// in a queue while its effects come back from other nodes, so it only triggers the delivery.
+    void keep_local(envelope&);
+    [[nodiscard]] static bool is_kept(const envelope& message) {
+        return message.delivery && message.delivery->causal &&
+               message.source.node == message.destination.node;
+    }
+    /// Delivers the copies up to this number.
+    void release_local(std::uint64_t sequence);
     /// Whether a sender that can wait should do so. Above half the limit, only those wait that have
     /// a part in the backlog.
     [[nodiscard]] queue_state state_for(node_id, const delivery_lane&) const;
@@ -67,6 +77,8 @@ class delivery_layer {
     std::map<sent_id, unacknowledged> outstanding_;
     std::map<stamped_id, envelope_ptr> held_;  // wait for others
     std::map<delivery_end, std::uint64_t> held_bytes_;
+    std::deque<envelope_ptr> local_;  // see keep_local()
+    std::uint64_t last_local_ = 0;    // the number of its last element
     deadline_timer timer_;
 };
 

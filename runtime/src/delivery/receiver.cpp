@@ -97,12 +97,12 @@ std::optional<reliable_receiver::dependency> reliable_receiver::first_awaited(
     }
 }
 
-/// Gives up a causal message and those before it. Its node counts as absent for a while, because
-/// a backlog can depend on many of its messages, and must not wait for each in turn.
+/// Gives up a causal message and those before it. Its node counts as absent until the next
+/// window of a backlog has arrived, which must not wait again for further ones of its messages.
 void reliable_receiver::overtake(const stamped_id& missing) {
     source_state& source = sources_[missing.source];
     source.overtaken = std::max(source.overtaken, missing.sequence);
-    source.absent_until = later(now_, hold_max_ / 8);
+    source.absent_until = later(now_, 2 * options_.retransmit_interval);
 }
 
 void reliable_receiver::deliver(const stamped_id& id) {
@@ -270,6 +270,7 @@ void reliable_receiver::postpone(const stamped_id& id, duration delay) {
 void reliable_receiver::on_hold_timeout(const stamped_id& id) {
     const dependency awaited = held_.at(id).waits_for;
     const stamped_id& missing = awaited.id;
+    if (is_met(awaited)) return reevaluate(id);  // first_awaited() wakes no others
     if (!awaited.is_causal) {
         const auto before = held_.find(missing);
         if (before == held_.end() || !before->second.stamp->causal)
