@@ -22,7 +22,8 @@ void waiting_lines::leave(actor_id actor) {
     const bool was_first = position == others.begin();
     others.erase(position);
     if (others.empty()) return void(lines_.erase(queue));
-    if (was_first) others.front()->end_pause(home_);
+    // A node that stops has already destroyed some of the others.
+    if (was_first && !home_.stopping) others.front()->end_pause(home_);
 }
 
 }  // namespace partita::detail

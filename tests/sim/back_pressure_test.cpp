@@ -124,6 +124,24 @@ TEST(back_pressure, many_waiting_fibers_keep_a_slow_reader_busy) {
     }
 }
 
+TEST(back_pressure, fibers_that_have_waited_for_a_link_do_not_overfill_a_mailbox) {
+    tally counts;
+    world_options options = limited(counts);
+    options.link = {.bandwidth = 1'000'000, .queue_bytes_max = 50'000};
+    small_world it(2, slow_readers(counts, 10ms), options);
+    node& sender = *it->find(node_id("n1"));
+    sender.spawn<starter>("", [](context& self) {
+        self.send(actor_at("n2", "nobody"), word{std::string(100'000, 'x')});
+    });
+    for (std::int64_t each = 0; each < total; ++each) {
+        sender.spawn_fiber(
+            "", [](fiber_context& self) { self.send(actor_at("n2", "reader"), number{}); });
+    }
+    it.finish();
+    EXPECT_EQ(counts.received["n2"], total);
+    EXPECT_LE(counts.mailbox_peak, small.mailbox);
+}
+
 TEST(back_pressure, a_reliable_message_may_need_longer_than_the_limit_of_absence) {
     tally counts;
     world_options options = limited(counts, {});

@@ -168,7 +168,7 @@ void fiber_cell::start_deadline(detail::live_node& home, duration delay) {
 }
 
 void fiber_cell::end_pause(detail::live_node& home) {
-    if (awaited_ == nullptr || home.stopping) return;
+    if (awaited_ == nullptr) return;
     home.actor_clock->cancel_timer(deadline_);
     start_deadline(home, duration{0});
 }
@@ -219,17 +219,16 @@ detail::room fiber_cell::wait_in_line(detail::live_node& home, const Look& look,
     return queue.state;
 }
 
-/// It does not return to the mailbox, because whole lines would move between the two queues. A
-/// reply does not depend on a mailbox.
+/// It does not return to the link, because whole lines would move between the two queues. The
+/// mailbox lets only a window through at a time. A reply does not depend on it.
 detail::room fiber_cell::wait_for_room(detail::live_node& home, actor_id target,
                                        const send_options& options, bool is_reply,
                                        std::optional<time_point> deadline) {
     using detail::room;
     const auto mailbox = [&] { return home.mailbox_state(id, target, options); };
     const auto link = [&] { return home.link_state(id, target, options); };
-    const room state = is_reply ? room::free : wait_in_line(home, mailbox, deadline);
-    if (state == room::none || wait_in_line(home, link, deadline) == room::none) return room::none;
-    return state;
+    if (wait_in_line(home, link, deadline) == room::none) return room::none;
+    return is_reply ? room::free : wait_in_line(home, mailbox, deadline);
 }
 
 void fiber_cell::send(detail::live_node& home, actor_id target, envelope_ptr&& message,
