@@ -96,6 +96,10 @@ class flow_audit {
         }
         if (may_be_full && notice.first.step == step::refused) return true;
         if (!facts_.is_disturbed) return false;
+        // A fault can keep a small queue full until the timeout of a call that waits for room.
+        if (plan_.method == method::call && !facts_.has_room &&
+            notice.first.step == step::refused && notice.time - began_ >= call_timeout)
+            return true;
         // A causal message is for one incarnation.
         if (plan_.guarantee == guarantee::causal && has_crashed(notice.first.peer.node))
             return true;
