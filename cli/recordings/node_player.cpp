@@ -137,10 +137,12 @@ class node_player final : private port_tape {
         const std::string recorded = item.kind == tape_kind::event ? summary_text(item.bytes)
                                      : item.kind == tape_kind::end ? "(nothing)"
                                                                    : "a call of a port";
-        result_.difference = {setup_.node.name + ", event " + std::to_string(ids_.size() + 1) +
-                                  " at " + format_ms(now_ - result_.start) + " after its start",
-                              recorded, replayed};
+        result_.difference = {place(), recorded, replayed};
         halt();
+    }
+    [[nodiscard]] std::string place() const {
+        return setup_.node.name + ", event " + std::to_string(ids_.size() + 1) + " at " +
+               format_ms(now_ - result_.start) + " after its start";
     }
 
     // ---- inputs ----
@@ -198,7 +200,17 @@ class node_player final : private port_tape {
                 text += ": while it handled " + clipped(message->text(), content_bytes_max);
         }
         result_.trace.append({event_kind::failure, now_, result_.id, {}, nullptr, cause, text});
+        if (skip_rest_of_input()) result_.difference = {place(), "(the node went on)", text};
         halt();
+    }
+    /// Returns false if the tape ends first.
+    bool skip_rest_of_input() {
+        for (std::size_t depth = 1; peek();) {
+            const tape_kind kind = take().kind;
+            if (kind == tape_kind::input) ++depth;
+            if (kind == tape_kind::end && --depth == 0) return true;
+        }
+        return false;
     }
 
     void end_input() {

@@ -352,6 +352,8 @@ TEST(retire_command, removes_a_stopped_member_or_the_node_itself) {
     n2.expect_log("n3 left");
     expect_output(call(here, "retire " + n1.address + " n3"), 2,
                   {"n1 has no member 'n3': expected one of n1, n2\n"});
+    expect_output(here.call_function(service_main, {"partita", "retire", n1.address, ""}), 2,
+                  {"NAME is empty"});
     expect_output(call(here, "retire --json " + n2.address), 0,
                   {"{\"retired\":\"n2\",\"confirmed\":true}\n"});
     n1.expect_log("n2 left");
