@@ -132,7 +132,10 @@ class flow_audit {
             if (each.first.step == step::dropped || each.first.step == step::discarded)
                 drops += each.count;
         }
-        std::uint64_t first = sent_until(losses_until(receiver)) + 1;
+        const time_point until = losses_until(receiver);
+        std::uint64_t first = sent_until(until) + 1;
+        // A fiber sends to each member in turn and can wait between them, before it notes `sent`.
+        if (plan_.is_fiber && is_for_many() && !is_tree() && until >= began_) ++first;
         if (plan_.guarantee == guarantee::monotonic) first = std::max(first, sent_);
         std::uint64_t missing = 0;
         for (std::uint64_t number = first; number <= sent_; ++number) missing += !numbers[number];
