@@ -115,6 +115,18 @@ TEST(broadcast, reaches_all_nodes_when_each_loses_the_first_copy) {
         EXPECT_EQ(it.numbers("n" + std::to_string(each)), (numbers{7, 7})) << each;
 }
 
+TEST(broadcast, does_not_return_to_its_node_after_a_restart) {
+    small_world it(3, spawn_broadcaster, line_of(3));
+    it->run_for(1s);
+    broadcast_from(it, "n3");
+    it->run_for(1s);
+    it.crash("n3");
+    it.restart("n3");
+    it->run_for(2min);
+    EXPECT_EQ(it.numbers("n1"), numbers{7});
+    EXPECT_EQ(it.numbers("n3"), numbers{});
+}
+
 TEST(broadcast, is_repaired_after_a_minute_of_losses_that_close_no_connection) {
     constexpr int nodes = 20;
     small_world it(nodes, spawn_broadcaster,

@@ -89,6 +89,8 @@ void broadcast_layer::receive(envelope_ptr&& message) {
         home_.ensure_router().learn(header.origin.node, message->link_from);
     home_.current_event = before;
     if (!is_new) return home_.drop(*message, "came by another way before");
+    if (header.topic == 0 && header.origin.node == home_.id)
+        return home_.drop(*message, "a broadcast of an earlier incarnation of this node");
     subscribers.deliver(std::move(message), header.topic, now - push.age);
 }
 
