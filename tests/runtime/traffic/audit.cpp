@@ -183,7 +183,8 @@ class flow_audit {
         }
         const std::uint64_t needed = (sent_ + probes) * receivers().size();
         const std::uint64_t repeats =
-            facts_.is_disturbed ? needed + 2 * total(step::dropped) : needed / 4;
+            facts_.is_disturbed ? needed + 2 * total(step::dropped) + facts_.lost_acknowledgements
+                                : needed / 4;
         if (copies <= needed + repeats) return std::nullopt;
         return fail("needless copies",
                     "they were transmitted " + std::to_string(copies) + " times");

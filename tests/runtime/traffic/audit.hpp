@@ -31,6 +31,7 @@ struct conditions {
     time_point first_fault = time_point::max();
     time_point last_fault;
     std::vector<outage> outages{};
+    std::uint64_t lost_acknowledgements = 0;  ///< each makes its message look lost
 };
 
 /// The promises about one class of flows.

@@ -118,6 +118,8 @@ conditions conditions_of(const settings& parameters, const trace& events, bool i
             if (each.kind == restart && open.crashed == each.node)
                 open.until = std::min(open.until, each.at);
         }
+        if (each.kind == drop && each.type != nullptr && each.type->name == "acknowledgement")
+            ++facts.lost_acknowledgements;
         // A replay has more kinds of events than a search, and must reach the same verdict.
         constexpr std::array signs{fault, crash, restart, pause, resume, drop};
         if (std::ranges::count(signs, each.kind) == 0) continue;
