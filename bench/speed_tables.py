@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from growth.structures import has_missed
-from stored_results import Row, figures_of, file_of, marked, rounded
+from stored_results import Row, figures_of, marked, rounded
 
 
 def against(own: float, *others: float | None, is_rate: bool = False) -> Row:
@@ -146,9 +146,8 @@ def commits() -> Iterator[Row]:
 
 
 def growth() -> Iterator[Row]:
-    """Has no rows until the benchmark is recorded."""
     yield ["", "size", "s", "s at ten times the size", "MiB there", "factor"]
-    for name, row in figures_of("growth").items() if file_of("growth").exists() else ():
+    for name, row in figures_of("growth").items():
         cells = ["", "", "", row["problem"]] if "problem" in row else map(
             rounded, [*row["seconds"], row["mebibytes"][1], row["factor"]])
         *costs, factor = cells
