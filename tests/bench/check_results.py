@@ -33,8 +33,7 @@ class Stored(unittest.TestCase):
     def test_the_table_of_growth_marks_a_large_factor_and_a_failed_trial(self):
         row = {"size": 100, "seconds": [0.1, 1.6], "mebibytes": [9, 20], "factor": 16}
         figures = {"a": row | {"factor": 15}, "b": row, "c": {"size": 5, "problem": "stopped"}}
-        with mock.patch.multiple(speed_tables, figures_of=lambda _: figures,
-                                 file_of=lambda _: ROOT):
+        with mock.patch.object(speed_tables, "figures_of", lambda _: figures):
             self.assertEqual([it[-1] for it in speed_tables.growth()],
                              ["factor", "15", "**16**", "**stopped**"])
 

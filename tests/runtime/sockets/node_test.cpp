@@ -327,6 +327,11 @@ TEST_F(socket_nodes, reconnect_when_a_peer_restarts_and_report_down_and_up) {
         here.on_down([&](node_id, std::string_view) { ++downs; }, {.node = node_id("n1")});
     });
     for (int time = 1; time <= 3; ++time) {
+        // A lane that ends its handshake after the other has closed would report the peer again.
+        ASSERT_TRUE(eventually([&] {
+            return n1->count().connections == 2 && n2->count().connections == 2;
+        })) << log.text();
+        ASSERT_TRUE(sent(*n2, {1, 1, blob("before")})) << log.text();
         n1.reset();
         ASSERT_TRUE(eventually([&] { return downs == time; })) << log.text();
         auto options = node_called("n1", log);
