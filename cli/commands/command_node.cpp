@@ -364,7 +364,7 @@ void declare(declaration& parser, node_arguments& args) {
     parser.output({"--trace", "FILE", "Write the trace to FILE when the node stops"}, args.trace);
     parser.path({"--record", "FILE", "Record the node as it runs, for replay and why"},
                 args.record);
-    parser.number({"--record-bytes-max", "N", "Bytes at which the recording ends (default: 2^26)"},
+    parser.number({"--record-bytes-max", "N", "Maximum bytes of the recording (default: 67108864)"},
                   {4096, tape_bytes_max}, args.record_bytes_max);
     parser.word(
         {"--metrics", "HOST:PORT", "Serve metrics for Prometheus at http://HOST:PORT/metrics"},

@@ -37,8 +37,8 @@ int retire_member(const retire_arguments& args) {
     } else if (answer.was_known) {
         print(answer.name + " has left the cluster\n");
     } else {
-        print("cannot tell: " + args.address + " has announced the removal, but knows only its " +
-              "neighbours, and " + answer.name + " is none; ask a neighbour of it\n");
+        print("cannot tell: " + args.address + " has announced the removal, but " + answer.name +
+              " is not its neighbour; ask a neighbour of " + answer.name + "\n");
     }
     return answer.was_known ? exit_code::holds : exit_code::inconclusive;
 }

@@ -364,7 +364,8 @@ TEST(retire_command, with_partial_views_cannot_tell_whether_a_distant_node_has_l
     const service_node n1(here, "n1", "--overlay hyparview");
     const service_node n2(here, "n2", "--overlay hyparview --join " + n1.address);
     n1.expect_log("n2 added as a neighbour");
-    expect_output(call(here, "retire " + n1.address + " n7"), 4, {"cannot tell", "n7 is none"});
+    expect_output(call(here, "retire " + n1.address + " n7"), 4,
+                  {"cannot tell", "n7 is not its neighbour"});
     expect_output(call(here, "retire " + n1.address + " n2"), 0, {"n2 has left"});
     n1.expect_log("n2 removed as a neighbour");
 }

@@ -131,7 +131,7 @@ TEST(back_pressure, fibers_that_have_waited_for_a_link_do_not_overfill_a_mailbox
     small_world it(2, slow_readers(counts, 10ms), options);
     node& sender = *it->find(node_id("n1"));
     sender.spawn<starter>("", [](context& self) {
-        self.send(actor_at("n2", "nobody"), word{std::string(100'000, 'x')});
+        self.send(actor_at("n2", "missing"), word{std::string(100'000, 'x')});
     });
     for (std::int64_t each = 0; each < total; ++each) {
         sender.spawn_fiber(
