@@ -33,7 +33,8 @@ struct broadcast_options {
     bool tree_each_root = true;
     /// Interval of summaries to a neighbour, while any message is retained.
     duration compare_every = std::chrono::seconds(10);
-    duration kept_for = std::chrono::seconds(60);  ///< retention for nodes that missed a message
+    /// How long an omission may last. Messages are kept a third longer, for the repair itself.
+    duration kept_for = std::chrono::seconds(60);
 };
 
 /// Identifies a broadcast. Those with the same root, topic and upper half of the number form a
@@ -103,9 +104,9 @@ PARTITA_MESSAGE(summary, kept)
 /// links lazy, so branches without subscribers receive no messages. It still passes announcements
 /// on, and requests the messages once a neighbour wants them.
 ///
-/// One instance per node; a state machine without ports. Each message is delivered at most once. It
-/// is kept for broadcast_options::kept_for. If the cache is full, confirmed messages are evicted
-/// earlier; see pin(). Its bookkeeping is in ranges, so it does not grow with the rate.
+/// One instance per node; a state machine without ports. Each message is delivered at most once. See
+/// broadcast_options::kept_for for its retention. If the cache is full, confirmed messages are
+/// evicted earlier; see pin(). Its bookkeeping is in ranges, so it does not grow with the rate.
 class plumtree {
    public:
     /// A forwarded message, for plumtree::take on the receiver.
