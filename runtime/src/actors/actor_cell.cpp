@@ -219,8 +219,9 @@ detail::room fiber_cell::wait_in_line(detail::live_node& home, const Look& look,
     return queue.state;
 }
 
-/// It does not return to the link, because whole lines would move between the two queues. The
-/// mailbox lets only a window through at a time. A reply does not depend on it.
+/// The mailbox lets only a window through at a time, unless its node is silent. Only then does the
+/// fiber return to the link, because whole lines would move between the two queues. A reply does
+/// not depend on the mailbox.
 detail::room fiber_cell::wait_for_room(detail::live_node& home, actor_id target,
                                        const send_options& options, bool is_reply,
                                        std::optional<time_point> deadline) {
@@ -228,7 +229,9 @@ detail::room fiber_cell::wait_for_room(detail::live_node& home, actor_id target,
     const auto mailbox = [&] { return home.mailbox_state(id, target, options); };
     const auto link = [&] { return home.link_state(id, target, options); };
     if (wait_in_line(home, link, deadline) == room::none) return room::none;
-    return is_reply ? room::free : wait_in_line(home, mailbox, deadline);
+    const room state = is_reply ? room::free : wait_in_line(home, mailbox, deadline);
+    const bool is_late = state == room::unknown && wait_in_line(home, link, deadline) == room::none;
+    return is_late ? room::none : state;
 }
 
 void fiber_cell::send(detail::live_node& home, actor_id target, envelope_ptr&& message,
