@@ -151,6 +151,19 @@ TEST(reliable_sender, repeats_only_the_oldest_message_until_an_answer_shows_a_lo
     EXPECT_EQ(resent(sender.answer(reached(1, {1}), 2s, first.again[0].echo)), (sequences{2, 3}));
 }
 
+TEST(reliable_sender, stops_repeating_after_two_slow_round_trips_and_until_a_quick_one) {
+    test_sender sender;
+    duration now = 0s;
+    std::vector<duration> waits;
+    for (const duration round_trip : {3s, 3s, 3s, 0s, 0s}) {
+        const sequences sent = sender.send({lane_a}, now);
+        waits.push_back(sender.next_due().value() - time_at(now));
+        now += round_trip;
+        (void)sender.answer(reached(1, sent), now);
+    }
+    EXPECT_EQ(waits, (std::vector<duration>{1s, 1s, 6s, 6s, 1s}));
+}
+
 TEST(reliable_sender, does_not_repeat_what_the_destination_holds) {
     test_sender sender;
     sender.send({lane_a, lane_a, lane_a, lane_a});

@@ -91,8 +91,9 @@ void reliable_sender::transmit(items::value_type& slot, time_point now) {
     const auto [it, is_new] = paths_.try_emplace(key_of(entry));
     path& route = it->second;
     if (is_new) {
-        route.quiet_since = now;
-        route.wait = first_wait();
+        route.quiet_since = route.opened = now;
+        route.wait = probe_wait();
+        route.timed = sequence;
     }
     route.sequences.insert(sequence);
     route.in_doubt.erase(entry.number);
@@ -108,6 +109,13 @@ void reliable_sender::transmit(items::value_type& slot, time_point now) {
 void reliable_sender::retransmit(items::value_type& slot, time_point now) {
     transmit(slot, now);
     changes_.again.push_back({slot.first, slot.second.number});
+}
+
+/// Each message on a slow link would be repeated. A single slow answer can be due to a pause.
+duration reliable_sender::probe_wait() const {
+    const duration round_trip = std::ranges::min(round_trips_);
+    if (round_trip < first_wait()) return first_wait();
+    return std::max(first_wait(), std::min(2 * round_trip, longest_wait()));
 }
 
 void reliable_sender::probe(path& route, time_point now) {
@@ -227,7 +235,7 @@ void reliable_sender::remove(items::iterator slot, time_point now) {
     // A message that has been under way for longer is in a slow queue, which is moving.
     const time_point sent = items_.at(*route.sequences.begin()).sent;
     route.quiet_since = now - sent < first_wait() / 2 ? sent : now;
-    route.wait = first_wait();
+    route.wait = probe_wait();
 }
 
 void reliable_sender::give_up(items::iterator slot, loss reason, time_point now) {
@@ -242,9 +250,14 @@ void reliable_sender::give_up(items::iterator slot, loss reason, time_point now)
 }
 
 /// Only for a message that was sent once is it clear which transmission has arrived.
-void reliable_sender::note_arrival(const item& entry) {
-    std::uint64_t& answered = paths_.at(key_of(entry)).answered;
-    if (entry.tries == 1) answered = std::max(answered, entry.number);
+void reliable_sender::note_arrival(const items::value_type& slot, bool is_first_copy,
+                                   time_point now) {
+    const auto& [sequence, entry] = slot;
+    path& route = paths_.at(key_of(entry));
+    if (entry.tries == 1) route.answered = std::max(route.answered, entry.number);
+    if (route.timed != sequence) return;
+    route.timed = 0;
+    if (is_first_copy) round_trips_ = {now - route.opened, round_trips_.front()};
 }
 
 reliable_sender::changes reliable_sender::acknowledged(const acknowledgement& answer,
@@ -263,14 +276,14 @@ reliable_sender::changes reliable_sender::acknowledged(const acknowledgement& an
     for (const std::uint64_t sequence : answer.held) {
         const auto it = under_way(sequence);
         if (it == items_.end()) continue;
-        note_arrival(it->second);
+        note_arrival(*it, echo == 0, now);
         set_held(*it, true);
     }
     std::vector<std::uint64_t> successors;
     for (const std::uint64_t sequence : answer.reached) {
         const auto it = under_way(sequence);
         if (it == items_.end()) continue;
-        note_arrival(it->second);
+        note_arrival(*it, echo == 0, now);
         if (it->second.tries > 1) successors.push_back(it->second.next);
         remove(it, now);
         changes_.reached.push_back(sequence);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <compare>
 #include <cstdint>
 #include <functional>
@@ -128,6 +129,8 @@ class reliable_sender {
         std::uint64_t answered = 0;  // the latest transmission that is known to have arrived
         time_point quiet_since;      // the oldest message has not changed, nor been repeated
         duration wait{};             // from then until a probe
+        std::uint64_t timed = 0;     // the message that found it empty, until that is answered
+        time_point opened;
     };
     using path_key = std::pair<std::uint64_t, std::uint32_t>;  // channel, connection
 
@@ -141,6 +144,7 @@ class reliable_sender {
     [[nodiscard]] duration longest_wait() const {
         return std::min(options_.retransmit_interval_max, limits_.absence / 6);
     }
+    [[nodiscard]] duration probe_wait() const;
     [[nodiscard]] std::uint64_t next_number(const item&);
     void consider(std::uint64_t sequence);
     void unblock(const room_test&, time_point now);
@@ -151,7 +155,7 @@ class reliable_sender {
     void doubt_held_from(std::uint64_t sequence);
     [[nodiscard]] std::optional<time_point> loss_due(const path&) const;
     [[nodiscard]] time_point absence_due() const;
-    void note_arrival(const item&);
+    void note_arrival(const items::value_type&, bool is_first_copy, time_point now);
     void remove(items::iterator, time_point now);
     void give_up(items::iterator, loss, time_point now);
     [[nodiscard]] bool enter_incarnation(std::uint64_t incarnation, time_point now);
@@ -178,7 +182,8 @@ class reliable_sender {
     std::uint64_t transmissions_ = 0;
     std::uint64_t incarnation_;
     time_point last_answer_ = time_point::min();
-    changes changes_;  // of the current call
+    std::array<duration, 2> round_trips_{};  // the latest ones on an empty path
+    changes changes_;                        // of the current call
 };
 
 }  // namespace partita::detail
