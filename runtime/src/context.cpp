@@ -5,6 +5,7 @@
 #include <memory>
 #include <span>
 #include <stdexcept>
+#include <vector>
 
 #include <partita/runtime/context_access.hpp>
 #include <partita/runtime/detail/delivery_stamp.hpp>
@@ -109,6 +110,26 @@ void refuse_reliable_tree(const detail::live_node& home, const send_options& opt
         "members; with partial views, broadcast or publish it with {.reliable = false}");
 }
 
+/// The actors with the local part of this address on all other members.
+std::vector<actor_id> on_other_members(const detail::live_node& home, actor_id address) {
+    std::vector<actor_id> targets;
+    for (const node_id each : home.overlay->members()) {
+        if (each != home.id) targets.push_back({each, address.local});
+    }
+    return targets;
+}
+
+/// The copies of a causal message leave together, so a fiber first waits for room for all.
+void prepare_copies(detail::live_node& home, actor_cell& sender,
+                    const std::vector<actor_id>& targets, envelope& message,
+                    const send_options& options) {
+    home.require_causal_order();
+    fiber_cell* const fiber = sender.as_fiber();
+    if (fiber == nullptr) return;
+    for (const actor_id each : targets) (void)fiber->wait_for_room(home, each, options, false, {});
+    message.is_paced = true;
+}
+
 }  // namespace
 
 void context::broadcast_envelope(envelope_ptr message, const send_options& options) {
@@ -118,10 +139,12 @@ void context::broadcast_envelope(envelope_ptr message, const send_options& optio
         message->channel = options.channel;
         return start_here(*home_, *cell_, std::move(message), 0, true);
     }
-    const std::vector<node_id> all = members();
-    for (const node_id each : all) {
-        if (each != node()) send_envelope(peer(each), home_->clone(*message), options);
+    const std::vector<actor_id> targets = on_other_members(*home_, peer(node()));
+    if (home_->is_causal(options)) {
+        prepare_copies(*home_, *cell_, targets, *message, options);
+        return home_->send_copies(self(), targets, *message, options, false);
     }
+    for (const actor_id each : targets) send_envelope(each, home_->clone(*message), options);
 }
 
 void context::publish_envelope(std::string_view topic, envelope_ptr message,
@@ -132,19 +155,22 @@ void context::publish_envelope(std::string_view topic, envelope_ptr message,
     message->channel = options.channel;
     if (!home_->is_reliable(options))
         return start_here(*home_, *cell_, std::move(message), hash, true);
-    const std::vector<node_id> all = members();
-    for (const node_id each : all) {
-        if (each == node()) continue;
-        envelope_ptr copy = home_->clone(*message);
-        auto stamp = std::make_shared<delivery_stamp>();
-        stamp->is_published = true;
-        copy->delivery = std::move(stamp);
-        send_envelope(detail::topic_address(each, hash), std::move(copy), options);
-    }
-    if (options.causal.value_or(false)) {
-        auto stamp = std::make_shared<delivery_stamp>();
+    const std::vector<actor_id> targets =
+        on_other_members(*home_, detail::topic_address(node(), hash));
+    auto stamp = std::make_shared<delivery_stamp>();
+    if (home_->is_causal(options)) {
+        prepare_copies(*home_, *cell_, targets, *message, options);
+        envelope_ptr own = home_->clone(*message);
         stamp->causal.emplace();  // see subscriber_table::send_locally
-        message->delivery = std::move(stamp);
+        own->delivery = std::move(stamp);
+        start_here(*home_, *cell_, std::move(own), hash, false);  // the last wait
+        return home_->send_copies(self(), targets, *message, options, true);
+    }
+    stamp->is_published = true;
+    for (const actor_id each : targets) {
+        envelope_ptr copy = home_->clone(*message);
+        copy->delivery = stamp;
+        send_envelope(each, std::move(copy), options);
     }
     start_here(*home_, *cell_, std::move(message), hash, false);
 }

@@ -112,6 +112,9 @@ class live_node final : public running_node {
         answer->is_reply = true;
         send(sender, recipient.actor, std::move(answer));
     }
+    /// Sends a causal message to one actor on each of several other nodes, as one event.
+    void send_copies(actor_id from, const std::vector<actor_id>& to, const envelope&,
+                     const send_options&, bool is_published);
     /// Sends a message of the runtime, which is neither repeated nor refused by a queue.
     void send_own(const flow&, envelope_ptr&&);
     template <described T>
@@ -119,10 +122,14 @@ class live_node final : public running_node {
         send_own(path, encoded(message));
     }
     [[nodiscard]] bool is_reliable(const send_options& settings) const {
-        const channel_options& defaults = channels.of(settings.channel);
-        return settings.causal.value_or(defaults.causal) ||
-               settings.reliable.value_or(defaults.reliable);
+        return is_causal(settings) ||
+               settings.reliable.value_or(channels.of(settings.channel).reliable);
     }
+    [[nodiscard]] bool is_causal(const send_options& settings) const {
+        return settings.causal.value_or(channels.of(settings.channel).causal);
+    }
+    /// Throws std::logic_error if this node cannot keep causal order with others.
+    void require_causal_order() const;
     /// The two queues at which a fiber waits: the mailbox of the target, and the way to its node.
     [[nodiscard]] queue_state mailbox_state(actor_id from, actor_id to, const send_options&);
     [[nodiscard]] queue_state link_state(actor_id from, actor_id to, const send_options&);

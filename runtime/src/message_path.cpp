@@ -17,6 +17,16 @@
 
 namespace partita {
 namespace detail {
+namespace {
+
+void set_path(envelope& message, actor_id from, actor_id to, const send_options& settings) {
+    message.source = from;
+    message.destination = to;
+    message.channel = settings.channel;
+    message.partition_key = settings.partition_key.value_or(from.local);
+}
+
+}  // namespace
 
 // ---- sending -----------------------------------------------------------------------------------
 
@@ -85,26 +95,34 @@ void live_node::send_own(const flow& path, envelope_ptr&& message) {
           .causal = false});
 }
 
+void live_node::require_causal_order() const {
+    if (ports.tasks->threads() != 1)
+        throw std::logic_error("causal order needs a node of one thread");
+}
+
+void live_node::send_copies(actor_id from, const std::vector<actor_id>& to, const envelope& message,
+                            const send_options& settings, bool is_published) {
+    if (stopping) return;
+    std::vector<envelope_ptr> copies;
+    for (const actor_id each : to)
+        set_path(*copies.emplace_back(clone(message)), from, each, settings);
+    ensure_delivery().send_copies(std::move(copies), is_published);
+}
+
 void live_node::send(actor_id from, actor_id to, envelope_ptr&& message,
                      const send_options& settings) {
     if (stopping) return;
-    message->source = from;
-    message->destination = to;
-    message->channel = settings.channel;
-    message->partition_key = settings.partition_key.value_or(from.local);
+    set_path(*message, from, to, settings);
     if (to.node == id) {
         message->cause = record(event_kind::local, message.get(), from, current_event);
-        if ((!channels.plain() || settings.causal) &&
-            settings.causal.value_or(channels.of(settings.channel).causal) &&
+        if ((!channels.plain() || settings.causal) && is_causal(settings) &&
             ports.tasks->threads() == 1) [[unlikely]]
-            ensure_delivery().keep_local(*message);
+            ensure_delivery().number_local(*message);
         return ports.tasks->post(std::move(message));
     }
     if (!channels.plain() || settings.reliable || settings.causal) [[unlikely]] {
-        const bool causal = settings.causal.value_or(channels.of(message->channel).causal);
-        if (causal && ports.tasks->threads() != 1) {
-            throw std::logic_error("causal order needs a node of one thread");
-        }
+        const bool causal = is_causal(settings);
+        if (causal) require_causal_order();
         if (is_reliable(settings)) {
             const bool is_published = std::exchange(message->delivery, nullptr) != nullptr;
             return ensure_delivery().send(std::move(message), causal, is_published);
@@ -268,7 +286,6 @@ void live_node::deliver_to_layer(const envelope& message) {
 
 void live_node::receive_stamped(envelope_ptr&& message) {
     const delivery_stamp& stamp = *message->delivery;
-    if (delivery_layer::is_kept(*message)) return ensure_delivery().release_local(stamp.sequence);
     if (stamp.tree) return ensure_broadcast().receive(std::move(message));
     if (stamp.version == 0) return ensure_delivery().receive(std::move(message));
     if (ensure_router().is_overtaken(*message)) return drop(*message, queue_gate::obsolete);
@@ -359,8 +376,8 @@ void running_node::deliver_local(envelope_ptr message) {
     const input_scope input(*this, node_input::kind::local, message.get());
     auto& self = static_cast<detail::live_node&>(*this);
     if (gate_ != nullptr) gate_->before_local(*message);
-    if (detail::delivery_layer::is_kept(*message) && self.delivery) [[unlikely]] {
-        self.delivery->release_local(message->delivery->sequence);
+    if (detail::delivery_layer::is_local(*message) && self.delivery) [[unlikely]] {
+        self.delivery->receive(std::move(message));
     } else if (!self.stopping) {
         self.dispatch(std::move(message), event_kind::deliver);
     }

@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -338,7 +339,13 @@ TEST(causal, waits_only_once_for_the_many_causes_of_a_crashed_node) {
     }
 }
 
-TEST(causal, the_effect_waits_for_a_cause_in_the_queue_of_its_own_node) {
+void run_for_a_moment(small_world& it) {
+    it->run_until([] { return false; }, it->now() + 100ms);
+}
+
+/// What a subscriber on n1 receives if the cause, number 1, stays in the local queue until n2 has
+/// answered a later tick with number 2.
+numbers after_a_late_local_cause(const std::function<void(context&)>& send_cause) {
     envelope_ptr late;
     world_options options = known_incarnations();
     options.admits_local = [&](envelope_ptr& message) {
@@ -347,18 +354,81 @@ TEST(causal, the_effect_waits_for_a_cause_in_the_queue_of_its_own_node) {
         return false;
     };
     small_world it(
-        2, [](node& here) { here.spawn<recorder>("recorder"); }, options);
+        2, [](node&) {}, options);
+    it->find(node_id("n1"))->spawn_fiber("recorder", [](fiber_context& self) {
+        self.subscribe("causes");
+        while (const auto message = self.receive<number>()) self.note(*message);
+    });
     it->find(node_id("n2"))->spawn_fiber("relay", [](fiber_context& self) {
         if (self.receive<tick>()) self.send(actor_at("n1", "recorder"), number{2}, causally);
     });
-    it->find(node_id("n1"))->spawn<starter>("", [](context& self) {
-        self.send(self.local("recorder"), number{1}, causally);
+    it->find(node_id("n1"))->spawn<starter>("", [&](context& self) {
+        send_cause(self);
         self.send(actor_at("n2", "relay"), tick{}, causally);
     });
+    run_for_a_moment(it);
+    EXPECT_TRUE(late);
+    if (late) it->find(node_id("n1"))->deliver_local(std::move(late));
     it.finish();
-    ASSERT_TRUE(late);
-    it->find(node_id("n1"))->deliver_local(std::move(late));
-    EXPECT_EQ(it.numbers("n1"), (numbers{1, 2}));
+    return it.numbers("n1");
+}
+
+TEST(causal, the_effect_waits_for_a_cause_in_the_queue_of_its_own_node) {
+    const auto send = [](context& self) { self.send(self.local("recorder"), number{1}, causally); };
+    const auto publish = [](context& self) { self.publish("causes", number{1}, causally); };
+    EXPECT_EQ(after_a_late_local_cause(send), (numbers{1, 2}));
+    EXPECT_EQ(after_a_late_local_cause(publish), (numbers{1, 2}));
+}
+
+TEST(causal, does_not_overtake_an_earlier_message_within_its_node) {
+    std::vector<envelope_ptr> late;
+    world_options options = known_incarnations();
+    options.admits_local = [&](envelope_ptr& message) {
+        if (*message->type != message_type_of<number>) return true;
+        late.push_back(std::move(message));
+        return false;
+    };
+    small_world it(
+        2, [](node& here) { here.spawn<recorder>("recorder"); }, options);
+    it->find(node_id("n1"))->spawn<starter>("", [](context& self) {
+        self.send(self.local("recorder"), number{1});
+        self.send(self.local("recorder"), number{2}, causally);
+    });
+    it->find(node_id("n2"))->spawn<starter>("", [](context& self) {
+        self.send(actor_at("n1", "recorder"), number{3}, causally);
+    });
+    run_for_a_moment(it);
+    for (envelope_ptr& each : late) it->find(node_id("n1"))->deliver_local(std::move(each));
+    EXPECT_EQ(it.numbers("n1"), (numbers{1, 2, 3}));
+}
+
+/// n1 asks all with number 1, whose copy for n3 is slow; n2 answers all with number 2.
+small_world question_for_all(const std::function<void(context&, number)>& send_to_all) {
+    const auto talk = [=](fiber_context& self) {
+        self.subscribe("talk");
+        if (self.node() == node_id("n1")) send_to_all(self, number{1});
+        while (const auto message = self.receive<number>()) {
+            self.note(*message);
+            if (self.node() == node_id("n2") && message->value == 1) send_to_all(self, number{2});
+        }
+    };
+    const auto boot = [=](node& here) {
+        if (is(here, "n1")) omit(here, "n3", {1});
+        here.spawn_fiber("talker", talk);
+    };
+    return small_world(3, boot, known_incarnations());
+}
+
+TEST(causal, a_message_for_all_precedes_its_answers_everywhere) {
+    small_world broadcast =
+        question_for_all([](context& self, number it) { self.broadcast(it, causally); });
+    broadcast.finish();
+    EXPECT_EQ(broadcast.numbers("n3"), (numbers{1, 2}));
+    small_world topic =
+        question_for_all([](context& self, number it) { self.publish("talk", it, causally); });
+    topic.finish();
+    for (const char* const each : {"n1", "n2", "n3"})
+        EXPECT_EQ(topic.numbers(each), (numbers{1, 2})) << each;
 }
 
 TEST(causal, is_for_one_incarnation_of_its_destination) {

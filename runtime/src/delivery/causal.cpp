@@ -1,5 +1,6 @@
 #include "delivery/causal.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace partita::detail {
@@ -15,6 +16,18 @@ std::vector<causal_row> causal_order::past() const {
         }
     }
     return all;
+}
+
+void causal_order::add_later_sends(std::vector<causal_row>& past, node_id peer) const {
+    const row& local = rows_.at(self_);
+    causal_row& copy = *std::ranges::find(past, self_, &causal_row::source);
+    copy.version = local.version;
+    // The newest message to the peer is this one, which must not wait for itself.
+    std::erase_if(copy.entries, [&](const causal_entry& it) { return it.destination != peer; });
+    for (const auto& [destination, last] : local.entries) {
+        if (destination != peer)
+            copy.entries.push_back({destination, last.incarnation, last.sequence});
+    }
 }
 
 void causal_order::outstanding(node_id peer, std::uint64_t incarnation, std::uint64_t sequence) {

@@ -24,6 +24,8 @@ class causal_order {
 
     /// The messages that a message sent now must not overtake.
     [[nodiscard]] std::vector<causal_row> past() const;
+    /// Adds to the past of a message to `peer` what this node has since sent to other nodes.
+    void add_later_sends(std::vector<causal_row>& past, node_id peer) const;
     /// Records the last outstanding causal message to this incarnation of `peer`; 0 = none.
     void outstanding(node_id peer, std::uint64_t incarnation, std::uint64_t sequence);
     /// Called when a message with this past is delivered here.

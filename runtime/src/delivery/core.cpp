@@ -59,6 +59,11 @@ std::uint64_t delivery_core::send(node_id target, const outgoing& message, time_
     return sequence;
 }
 
+void delivery_core::join(const std::vector<sent_id>& copies) {
+    for (const sent_id& id : copies)
+        causal_.add_later_sends(peers_.at(id.to).pasts.at(id.sequence), id.to);
+}
+
 std::optional<sent_id> delivery_core::next_to_send(
     const std::function<bool(const sent_id&)>& has_room, time_point now) {
     while (!changed_.empty()) {

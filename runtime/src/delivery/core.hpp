@@ -48,6 +48,8 @@ class delivery_core {
 
     /// Assigns the next sequence number. The message waits for next_to_send().
     [[nodiscard]] std::uint64_t send(node_id target, const outgoing&, time_point now);
+    /// Makes one event of these causal messages, which were just sent to different nodes.
+    void join(const std::vector<sent_id>&);
     /// Returns a message for its first transmission. Call until there is none, after the effects.
     [[nodiscard]] std::optional<sent_id> next_to_send(
         const std::function<bool(const sent_id&)>& has_room, time_point now);

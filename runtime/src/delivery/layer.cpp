@@ -82,15 +82,30 @@ delivery_layer::delivery_layer(live_node& home)
 // ---- sending -----------------------------------------------------------------------------------
 
 void delivery_layer::send(envelope_ptr&& message, bool causal, bool is_published) {
+    if (enqueue(std::move(message), causal, is_published)) send_waiting();
+}
+
+void delivery_layer::send_copies(std::vector<envelope_ptr>&& copies, bool is_published) {
+    std::vector<sent_id> ids;
+    for (envelope_ptr& each : copies) {
+        if (const auto id = enqueue(std::move(each), true, is_published)) ids.push_back(*id);
+    }
+    core_.join(ids);
+    send_waiting();
+}
+
+std::optional<sent_id> delivery_layer::enqueue(envelope_ptr&& message, bool causal,
+                                               bool is_published) {
     const actor_id target = message->destination;
     message->cause = home_.current_event;
-    if (message->payload.size() > home_.options.delivery.message_bytes_max)
-        return home_.lose(*message, too_long);
     const reliable_sender* const sender = core_.sender_to(target.node);
     const std::uint64_t bytes = sender == nullptr ? 0 : sender->outstanding_bytes();
-    if (!message->is_paced && bytes != 0 &&
-        bytes + weight_of(*message) > home_.options.limits.unacknowledged)
-        return home_.lose(*message, "too many unacknowledged");
+    const bool is_long = message->payload.size() > home_.options.delivery.message_bytes_max;
+    if (is_long || (!message->is_paced && bytes != 0 &&
+                    bytes + weight_of(*message) > home_.options.limits.unacknowledged)) {
+        home_.lose(*message, is_long ? too_long : "too many unacknowledged");
+        return std::nullopt;
+    }
     const std::uint64_t key = message->partition_key;
     const outgoing summary{
         .lane = {message->channel.hash, key},
@@ -101,23 +116,14 @@ void delivery_layer::send(envelope_ptr&& message, bool causal, bool is_published
     message->is_paced = true;  // by the window
     const sent_id id{target.node, core_.send(target.node, summary, home_.now())};
     outstanding_[id] = {std::move(message), is_published};
-    send_waiting();
+    return id;
 }
 
-void delivery_layer::keep_local(envelope& message) {
-    local_.push_back(home_.clone(message));
+void delivery_layer::number_local(envelope& message) {
     auto stamp = std::make_shared<delivery_stamp>();
-    stamp->sequence = ++last_local_;
+    stamp->sequence = ++locals_sent_;
     stamp->causal.emplace();
     message.delivery = std::move(stamp);
-}
-
-void delivery_layer::release_local(std::uint64_t sequence) {
-    while (!home_.stopping && !local_.empty() && last_local_ - local_.size() < sequence) {
-        envelope_ptr message = std::move(local_.front());
-        local_.pop_front();
-        home_.deliver_released(std::move(message));
-    }
 }
 
 queue_state delivery_layer::state_for(node_id target, const delivery_lane& lane) const {
@@ -218,7 +224,6 @@ acknowledgement& delivery_layer::answer_to(const envelope& message, answers& rep
 void delivery_layer::hand_over(envelope_ptr&& message, answers& replies) {
     answer_to(*message, replies).reached.push_back(message->delivery->sequence);
     message->is_paced = true;
-    if (message->delivery->causal) release_local(last_local_);
     home_.deliver_released(std::move(message));
 }
 
@@ -285,6 +290,33 @@ bool delivery_layer::is_plausible(const envelope& message) const {
 }
 
 void delivery_layer::receive(envelope_ptr&& message) {
+    if (is_local(*message)) return receive_local(std::move(message));
+    // A message that is not causal must not overtake either: its sender would see a loss.
+    if (postponed_.empty() && (!message->delivery->causal || locals_delivered_ == locals_sent_))
+        return receive_remote(std::move(message));
+    home_.record(event_kind::delay, message.get(), message->destination, message->cause,
+                 "waits for a causal message within its node");
+    postponed_.emplace_back(locals_sent_, std::move(message));
+}
+
+void delivery_layer::receive_local(envelope_ptr&& message) {
+    const std::uint64_t number = std::exchange(message->delivery, nullptr)->sequence;
+    if (number <= locals_delivered_ || number > locals_sent_)
+        return home_.drop(*message, why_dropped(arrival::malformed));
+    early_locals_[number] = std::move(message);
+    while (auto next = early_locals_.extract(locals_delivered_ + 1)) {
+        ++locals_delivered_;
+        home_.deliver_released(std::move(next.mapped()));
+    }
+    while (!home_.stopping && !postponed_.empty() &&
+           postponed_.front().first <= locals_delivered_) {
+        envelope_ptr next = std::move(postponed_.front().second);
+        postponed_.pop_front();
+        receive_remote(std::move(next));
+    }
+}
+
+void delivery_layer::receive_remote(envelope_ptr&& message) {
     if (!is_plausible(*message)) return home_.drop(*message, why_dropped(arrival::malformed));
     const delivery_end source{message->source.node, message->delivery->thread};
     const auto stamp = message->delivery;

@@ -3,7 +3,9 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
 #include <utility>
+#include <vector>
 
 #include "delivery/core.hpp"
 #include "live_node.hpp"
@@ -17,15 +19,15 @@ class delivery_layer {
     explicit delivery_layer(live_node&);
 
     void send(envelope_ptr&&, bool causal, bool is_published);
-    /// Keeps a copy of a causal message within this node, and numbers the original. That may wait
-    /// in a queue while its effects come back from other nodes, so it only triggers the delivery.
-    void keep_local(envelope&);
-    [[nodiscard]] static bool is_kept(const envelope& message) {
+    /// Sends the copies of one causal message, so that the effects of each follow all of them.
+    void send_copies(std::vector<envelope_ptr>&&, bool is_published);
+    /// Numbers a causal message within this node. It may wait in a queue while its effects come
+    /// back from other nodes, so all causal messages that reach the layer later wait for it.
+    void number_local(envelope&);
+    [[nodiscard]] static bool is_local(const envelope& message) {
         return message.delivery && message.delivery->causal &&
                message.source.node == message.destination.node;
     }
-    /// Delivers the copies up to this number.
-    void release_local(std::uint64_t sequence);
     /// Whether a sender that can wait should do so. Above half the limit, only those wait that have
     /// a part in the backlog.
     [[nodiscard]] queue_state state_for(node_id, const delivery_lane&) const;
@@ -33,7 +35,7 @@ class delivery_layer {
     void heard_from(node_id peer, bool is_answer) {
         core_.heard_from(peer, is_answer, home_.now());
     }
-    /// Handles a stamped message from the network.
+    /// Handles a stamped message, from the network or from this node.
     void receive(envelope_ptr&&);
     /// Handles a message to the node itself. Requires: is_own().
     void take(const envelope&);
@@ -58,6 +60,10 @@ class delivery_layer {
     /// Acknowledgements for a received message and those it unblocked.
     using answers = std::map<std::pair<delivery_end, std::uint64_t>, answer>;
 
+    /// Returns nothing if the message is refused. It leaves with the next send_waiting().
+    std::optional<sent_id> enqueue(envelope_ptr&&, bool causal, bool is_published);
+    void receive_local(envelope_ptr&&);
+    void receive_remote(envelope_ptr&&);
     void handle_arrival(arrival, envelope_ptr&&, answers&);
     void hand_over(envelope_ptr&&, answers&);
     acknowledgement& answer_to(const envelope&, answers&) const;
@@ -77,8 +83,11 @@ class delivery_layer {
     std::map<sent_id, unacknowledged> outstanding_;
     std::map<stamped_id, envelope_ptr> held_;  // wait for others
     std::map<delivery_end, std::uint64_t> held_bytes_;
-    std::deque<envelope_ptr> local_;  // see keep_local()
-    std::uint64_t last_local_ = 0;    // the number of its last element
+    std::uint64_t locals_sent_ = 0;  // see number_local()
+    std::uint64_t locals_delivered_ = 0;
+    std::map<std::uint64_t, envelope_ptr> early_locals_;
+    // From the network, and not yet acknowledged; each with locals_sent_ at its arrival.
+    std::deque<std::pair<std::uint64_t, envelope_ptr>> postponed_;
     deadline_timer timer_;
 };
 

@@ -22,9 +22,10 @@ struct item {
     std::uint32_t number = 0;
     bool wants_receipt = false;
     bool is_reliable = false;
+    actor_id witness{};  ///< another reader of a causal item for many, which gets hints
     std::string padding;
 };
-PARTITA_MESSAGE(item, sender, sender_name, number, wants_receipt, is_reliable, padding)
+PARTITA_MESSAGE(item, sender, sender_name, number, wants_receipt, is_reliable, witness, padding)
 
 struct receipt {
     std::uint32_t number = 0;
@@ -89,6 +90,8 @@ class handler_reader {
             note(step::misattributed);
         const auto hinted = hinted_.find(it.sender);
         if (hinted != hinted_.end() && it.number <= hinted->second) note(step::overtaken);
+        if (it.witness.valid() && it.witness.node != self.node() && it.number % batch_size == 1)
+            self.send(it.witness, hint{it.sender, it.witness, it.number}, {.causal = true});
         if (it.wants_receipt)
             self.reply(self.caller(), receipt{it.number}, {.reliable = it.is_reliable});
     }
@@ -138,6 +141,7 @@ class flow_source {
                  .sender_name = self.node().name(),
                  .wants_receipt = plan_.method == method::call,
                  .is_reliable = plan_.guarantee != guarantee::plain,
+                 .witness = witness(self.node()),
                  .padding = std::string(plan_.bytes, 'x')};
         note(self, step::began);
         record(self, plan_);
@@ -178,6 +182,14 @@ class flow_source {
    private:
     [[nodiscard]] actor_id destination() const {
         return actor_id::named(plan_.target, name_of(plan_.reader));
+    }
+    /// Only handlers send hints, because a reader must not wait for another.
+    [[nodiscard]] actor_id witness(node_id origin) const {
+        if (plan_.guarantee != guarantee::causal || plan_.reader != reader::handler) return {};
+        if (plan_.method == method::publish)
+            return actor_id::named(plan_.witness, name_of(plan_.reader));
+        if (plan_.method != method::broadcast || plan_.witness == origin) return {};
+        return actor_id::named(plan_.witness, broadcast_name(origin, plan_.reader));
     }
     [[nodiscard]] send_options options() const {
         if (plan_.guarantee == guarantee::monotonic) return {.channel = state_channel};

@@ -169,7 +169,9 @@ class Cluster:
         method = pick(["send", "send", "send", "call", "broadcast", "publish"])
         guarantees = ["plain", "reliable"]
         if method == "send":
-            guarantees += ["reliable", "monotonic"] + ["causal"] * (self.setup.threads == 1)
+            guarantees += ["reliable", "monotonic"]
+        if method != "call" and self.setup.threads == 1:
+            guarantees.append("causal")
         reader = pick(["handler", "handler", "fiber", "fiber", "slow"])
         count = pick([1, 12, 41, 150] + [601, 2500] * (reader != "slow" and method != "call"))
         size = min(pick([0, 100, 1000, 12000, 70000]), FLOW_BYTES_MAX // count)
