@@ -166,6 +166,8 @@ class live_node final : public running_node {
     void receive(envelope_ptr&&, event_kind);
     /// Passes a message that a layer has released to its actor, on any thread, or its subscribers.
     void deliver_released(envelope_ptr&&);
+    /// Passes a message to the layer that its stamp is for.
+    void receive_stamped(envelope_ptr&&);
     void dispatch(envelope_ptr&&, event_kind);
     /// Sends a message on that has waited for a route.
     void resume(envelope_ptr&&);
@@ -218,7 +220,6 @@ class live_node final : public running_node {
     [[nodiscard]] bool handle_runtime_message(envelope&);
     /// Ends the actor and returns true if the reply reports an exception of offloaded work.
     [[nodiscard]] bool end_if_work_failed(const envelope& reply);
-    void receive_stamped(envelope_ptr&&);
     void deliver_to_layer(const envelope&);
 
     std::uint64_t uncounted_bytes_ = 0;

@@ -115,7 +115,7 @@ void live_node::send(actor_id from, actor_id to, envelope_ptr&& message,
     set_path(*message, from, to, settings);
     if (to.node == id) {
         message->cause = record(event_kind::local, message.get(), from, current_event);
-        if ((!channels.plain() || settings.causal) && is_causal(settings) &&
+        if ((!channels.plain() || settings.causal) && is_causal(settings) && from.node == id &&
             ports.tasks->threads() == 1) [[unlikely]]
             ensure_delivery().number_local(*message);
         return ports.tasks->post(std::move(message));
@@ -279,6 +279,8 @@ void live_node::deliver_to_layer(const envelope& message) {
         ensure_router().learn(message->source.node, message->link_from);
     if (message->destination.node != id) [[unlikely]]
         return relay(std::move(message));
+    if (delivery && delivery->awaits_locals() && delivery->takes_in_turn(message)) [[unlikely]]
+        return;
     if (message->delivery) [[unlikely]]
         return receive_stamped(std::move(message));
     dispatch(std::move(message), kind);
@@ -376,11 +378,9 @@ void running_node::deliver_local(envelope_ptr message) {
     const input_scope input(*this, node_input::kind::local, message.get());
     auto& self = static_cast<detail::live_node&>(*this);
     if (gate_ != nullptr) gate_->before_local(*message);
-    if (detail::delivery_layer::is_local(*message) && self.delivery) [[unlikely]] {
-        self.delivery->receive(std::move(message));
-    } else if (!self.stopping) {
-        self.dispatch(std::move(message), event_kind::deliver);
-    }
+    const bool is_taken =
+        self.delivery && self.delivery->awaits_locals() && self.delivery->takes_in_turn(message);
+    if (!is_taken && !self.stopping) self.dispatch(std::move(message), event_kind::deliver);
     if (gate_ != nullptr) gate_->handled(self.id);
 }
 

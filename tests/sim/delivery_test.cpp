@@ -380,26 +380,54 @@ TEST(causal, the_effect_waits_for_a_cause_in_the_queue_of_its_own_node) {
     EXPECT_EQ(after_a_late_local_cause(publish), (numbers{1, 2}));
 }
 
-TEST(causal, does_not_overtake_an_earlier_message_within_its_node) {
-    std::vector<envelope_ptr> late;
+TEST(causal, a_wait_within_a_node_keeps_the_order_of_each_sender) {
+    const std::vector<std::vector<std::size_t>> orders{{0, 1, 2, 3}, {0, 2, 3, 1}};
+    for (const std::vector<std::size_t>& order : orders) {
+        std::vector<envelope_ptr> late;
+        world_options options = known_incarnations();
+        options.node.limits.absence = 12s;
+        options.admits_local = [&](envelope_ptr& message) {
+            if (*message->type != message_type_of<number>) return true;
+            late.push_back(std::move(message));
+            return false;
+        };
+        small_world it(
+            2, [](node& here) { here.spawn<recorder>("recorder"); }, options);
+        it->find(node_id("n1"))->spawn<starter>("", [](context& self) {
+            for (int value = 1; value <= 4; ++value)
+                self.send(self.local("recorder"), number{value}, {.causal = value / 2 == 1});
+        });
+        it->find(node_id("n2"))->spawn<starter>("", [](context& self) {
+            self.send(actor_at("n1", "recorder"), number{5}, causally);
+            self.send(actor_at("n1", "recorder"), number{6});
+        });
+        it->run_until([] { return false; }, it->now() + 1min);
+        for (const std::size_t index : order)
+            it->find(node_id("n1"))->deliver_local(std::move(late.at(index)));
+        it.finish();
+        // Number 4 is not causal, so nothing waits for it.
+        numbers received = it.numbers("n1");
+        EXPECT_LT(std::ranges::find(received, 3), std::ranges::find(received, 4));
+        std::erase(received, 4);
+        EXPECT_EQ(received, (numbers{1, 2, 3, 5, 6}));
+        EXPECT_EQ(count(it, event_kind::drop, "not acknowledged: its node is away"), 0U);
+    }
+}
+
+TEST(causal, as_the_default_channel_goes_on_after_a_monitor_has_fired) {
     world_options options = known_incarnations();
-    options.admits_local = [&](envelope_ptr& message) {
-        if (*message->type != message_type_of<number>) return true;
-        late.push_back(std::move(message));
-        return false;
-    };
+    options.node.channels = std::make_shared<const channel_table>(
+        std::vector<channel_options>{{.name = "", .causal = true}});
     small_world it(
         2, [](node& here) { here.spawn<recorder>("recorder"); }, options);
-    it->find(node_id("n1"))->spawn<starter>("", [](context& self) {
-        self.send(self.local("recorder"), number{1});
-        self.send(self.local("recorder"), number{2}, causally);
-    });
-    it->find(node_id("n2"))->spawn<starter>("", [](context& self) {
-        self.send(actor_at("n1", "recorder"), number{3}, causally);
+    it->find(node_id("n1"))->spawn_fiber("watcher", [](fiber_context& self) {
+        (void)self.monitor(actor_at("n2", "recorder"));
+        if (self.receive<down>()) self.send(self.local("recorder"), number{1});
     });
     run_for_a_moment(it);
-    for (envelope_ptr& each : late) it->find(node_id("n1"))->deliver_local(std::move(each));
-    EXPECT_EQ(it.numbers("n1"), (numbers{1, 2, 3}));
+    it.crash("n2");
+    it.finish();
+    EXPECT_EQ(it.numbers("n1"), (numbers{1}));
 }
 
 /// n1 asks all with number 1, whose copy for n3 is slow; n2 answers all with number 2.

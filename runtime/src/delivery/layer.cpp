@@ -27,6 +27,12 @@ bool needs_room(const envelope& message) {
     return !message.is_reply && !is_signal && !is_runtime_address(message.source);
 }
 
+/// See delivery_layer::number_local.
+bool is_numbered(const envelope& message) {
+    return message.delivery && message.delivery->causal &&
+           message.source.node == message.destination.node;
+}
+
 /// Whether `claim` is a plausible incarnation for a peer, given this node's `own` and the peer's
 /// `latest` known one (0: none). Incarnations count from 1 or are microseconds since 1970, and a
 /// node supersedes one by a small step. A larger claim is bogus and could never be superseded.
@@ -119,13 +125,6 @@ std::optional<sent_id> delivery_layer::enqueue(envelope_ptr&& message, bool caus
     return id;
 }
 
-void delivery_layer::number_local(envelope& message) {
-    auto stamp = std::make_shared<delivery_stamp>();
-    stamp->sequence = ++locals_sent_;
-    stamp->causal.emplace();
-    message.delivery = std::move(stamp);
-}
-
 queue_state delivery_layer::state_for(node_id target, const delivery_lane& lane) const {
     const reliable_sender* const sender = core_.sender_to(target);
     if (sender == nullptr) return {};
@@ -209,6 +208,61 @@ void delivery_layer::execute_effects() {
     send_waiting();
 }
 
+// ---- causal order within the node --------------------------------------------------------------
+
+void delivery_layer::number_local(envelope& message) {
+    auto stamp = std::make_shared<delivery_stamp>();
+    stamp->sequence = ++locals_sent_;
+    stamp->causal.emplace();
+    message.delivery = std::move(stamp);
+}
+
+/// A message that is not causal waits only so as not to overtake its sender's earlier ones.
+std::optional<std::uint64_t> delivery_layer::locals_before(const envelope& message) const {
+    if (message.is_timer) return std::nullopt;
+    if (is_numbered(message)) {
+        const std::uint64_t number = message.delivery->sequence;
+        if (number <= locals_delivered_ || number > locals_sent_) return std::nullopt;  // bogus
+        return number - 1;
+    }
+    if (message.source.node == home_.id)
+        return locals_arrived_ > locals_delivered_ ? std::optional(locals_arrived_) : std::nullopt;
+    const bool is_causal = message.delivery && message.delivery->causal;
+    const bool is_behind = !in_turn_.empty() && (message.delivery || is_last_copy(message));
+    return is_causal || is_behind ? std::optional(locals_sent_) : std::nullopt;
+}
+
+/// A sender that repeats its message learns that this node is not away.
+void delivery_layer::report_wait(const envelope& message) {
+    home_.record(event_kind::delay, &message, message.destination, message.cause,
+                 "waits for a causal message within its node");
+    if (!message.delivery || message.delivery->echo == 0) return;
+    answers replies;
+    answer_to(message, replies);
+    finish_event(std::move(replies), message.cause);
+}
+
+bool delivery_layer::takes_in_turn(envelope_ptr& message) {
+    const std::optional<std::uint64_t> before = locals_before(*message);
+    if (!before) return false;
+    if (is_numbered(*message)) locals_arrived_ = std::max(locals_arrived_, *before + 1);
+    if (*before > locals_delivered_) report_wait(*message);
+    in_turn_.emplace(*before, std::move(message));
+    while (!home_.stopping && !in_turn_.empty() && in_turn_.begin()->first <= locals_delivered_) {
+        envelope_ptr next = std::move(in_turn_.extract(in_turn_.begin()).mapped());
+        if (is_numbered(*next)) {
+            ++locals_delivered_;
+            next->delivery.reset();
+        }
+        if (next->delivery) {
+            home_.receive_stamped(std::move(next));
+        } else {
+            home_.deliver_released(std::move(next));
+        }
+    }
+    return true;
+}
+
 // ---- receiving ---------------------------------------------------------------------------------
 
 acknowledgement& delivery_layer::answer_to(const envelope& message, answers& replies) const {
@@ -290,33 +344,6 @@ bool delivery_layer::is_plausible(const envelope& message) const {
 }
 
 void delivery_layer::receive(envelope_ptr&& message) {
-    if (is_local(*message)) return receive_local(std::move(message));
-    // A message that is not causal must not overtake either: its sender would see a loss.
-    if (postponed_.empty() && (!message->delivery->causal || locals_delivered_ == locals_sent_))
-        return receive_remote(std::move(message));
-    home_.record(event_kind::delay, message.get(), message->destination, message->cause,
-                 "waits for a causal message within its node");
-    postponed_.emplace_back(locals_sent_, std::move(message));
-}
-
-void delivery_layer::receive_local(envelope_ptr&& message) {
-    const std::uint64_t number = std::exchange(message->delivery, nullptr)->sequence;
-    if (number <= locals_delivered_ || number > locals_sent_)
-        return home_.drop(*message, why_dropped(arrival::malformed));
-    early_locals_[number] = std::move(message);
-    while (auto next = early_locals_.extract(locals_delivered_ + 1)) {
-        ++locals_delivered_;
-        home_.deliver_released(std::move(next.mapped()));
-    }
-    while (!home_.stopping && !postponed_.empty() &&
-           postponed_.front().first <= locals_delivered_) {
-        envelope_ptr next = std::move(postponed_.front().second);
-        postponed_.pop_front();
-        receive_remote(std::move(next));
-    }
-}
-
-void delivery_layer::receive_remote(envelope_ptr&& message) {
     if (!is_plausible(*message)) return home_.drop(*message, why_dropped(arrival::malformed));
     const delivery_end source{message->source.node, message->delivery->thread};
     const auto stamp = message->delivery;

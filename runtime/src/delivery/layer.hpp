@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <optional>
 #include <utility>
@@ -24,10 +23,10 @@ class delivery_layer {
     /// Numbers a causal message within this node. It may wait in a queue while its effects come
     /// back from other nodes, so all causal messages that reach the layer later wait for it.
     void number_local(envelope&);
-    [[nodiscard]] static bool is_local(const envelope& message) {
-        return message.delivery && message.delivery->causal &&
-               message.source.node == message.destination.node;
-    }
+    [[nodiscard]] bool awaits_locals() const { return locals_delivered_ != locals_sent_; }
+    /// Takes an arriving message if it is numbered, or must wait for one that is, and delivers it
+    /// in its turn. Requires: awaits_locals().
+    [[nodiscard]] bool takes_in_turn(envelope_ptr&);
     /// Whether a sender that can wait should do so. Above half the limit, only those wait that have
     /// a part in the backlog.
     [[nodiscard]] queue_state state_for(node_id, const delivery_lane&) const;
@@ -35,7 +34,7 @@ class delivery_layer {
     void heard_from(node_id peer, bool is_answer) {
         core_.heard_from(peer, is_answer, home_.now());
     }
-    /// Handles a stamped message, from the network or from this node.
+    /// Handles a stamped message from the network.
     void receive(envelope_ptr&&);
     /// Handles a message to the node itself. Requires: is_own().
     void take(const envelope&);
@@ -62,8 +61,8 @@ class delivery_layer {
 
     /// Returns nothing if the message is refused. It leaves with the next send_waiting().
     std::optional<sent_id> enqueue(envelope_ptr&&, bool causal, bool is_published);
-    void receive_local(envelope_ptr&&);
-    void receive_remote(envelope_ptr&&);
+    [[nodiscard]] std::optional<std::uint64_t> locals_before(const envelope&) const;
+    void report_wait(const envelope&);
     void handle_arrival(arrival, envelope_ptr&&, answers&);
     void hand_over(envelope_ptr&&, answers&);
     acknowledgement& answer_to(const envelope&, answers&) const;
@@ -83,11 +82,11 @@ class delivery_layer {
     std::map<sent_id, unacknowledged> outstanding_;
     std::map<stamped_id, envelope_ptr> held_;  // wait for others
     std::map<delivery_end, std::uint64_t> held_bytes_;
-    std::uint64_t locals_sent_ = 0;  // see number_local()
+    std::uint64_t locals_sent_ = 0;     // see number_local()
+    std::uint64_t locals_arrived_ = 0;  // the greatest number
     std::uint64_t locals_delivered_ = 0;
-    std::map<std::uint64_t, envelope_ptr> early_locals_;
-    // From the network, and not yet acknowledged; each with locals_sent_ at its arrival.
-    std::deque<std::pair<std::uint64_t, envelope_ptr>> postponed_;
+    // By the number of local messages that they wait for, and then in the order of arrival.
+    std::multimap<std::uint64_t, envelope_ptr> in_turn_;
     deadline_timer timer_;
 };
 
