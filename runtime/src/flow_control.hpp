@@ -21,7 +21,7 @@ enum class room : std::uint8_t {
 /// One queue on the way of a message.
 struct queue_state {
     room state = room::free;
-    std::uint64_t key = 0;  ///< with room::none: equal for senders that wait for the same room
+    std::uint64_t key = 0;  ///< equal for senders that need the same room; 0 if none can wait
 };
 
 /// The time until a sender that has already waited this long looks again. Polling thus adds a

@@ -73,9 +73,12 @@ queue_state live_node::link_state(actor_id from, actor_id to, const send_options
         return delivery ? delivery->state_for(to.node, {settings.channel.hash, key})
                         : queue_state{};
     const auto hop = next_hop(to.node);
-    if (!hop || !ports.transport->fill_of(*hop, settings.channel, key).congested()) return {};
+    if (!hop) return {};
+    const bool is_full = ports.transport->fill_of(*hop, settings.channel, key).congested();
+    if (!is_full && !lines) return {};
     const std::uint32_t connection = lane_of(key, channels.of(settings.channel).parallelism);
-    return {room::none, mix_bits(hop->bits() ^ mix_bits(settings.channel.hash + connection + 1))};
+    return {is_full ? room::none : room::free,
+            mix_bits(hop->bits() ^ mix_bits(settings.channel.hash + connection + 1))};
 }
 
 bool live_node::has_room(actor_id address) {

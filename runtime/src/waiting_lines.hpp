@@ -23,6 +23,9 @@ class waiting_lines {
 
     /// Leaves any other line. Returns whether the fiber is the first of this one.
     [[nodiscard]] bool stand_in(std::uint64_t queue, fiber_cell&);
+    /// For a fiber that has found room. It may pass the line, which keeps a busy queue quick,
+    /// unless the first has waited for long. That one is then woken.
+    [[nodiscard]] bool lets_pass(std::uint64_t queue, const fiber_cell&);
     /// Has no effect if the actor is in no line.
     void leave(actor_id);
 
@@ -31,6 +34,7 @@ class waiting_lines {
     struct place {
         std::uint64_t queue = 0;
         line::iterator position;
+        time_point since;
     };
 
     live_node& home_;

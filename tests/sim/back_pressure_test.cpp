@@ -124,6 +124,29 @@ TEST(back_pressure, many_waiting_fibers_keep_a_slow_reader_busy) {
     }
 }
 
+TEST(back_pressure, a_caller_that_refills_the_queue_at_once_does_not_starve_a_waiting_fiber) {
+    tally counts;
+    small_world it(
+        2, [](node&) {}, limited(counts));
+    it->find(node_id("n2"))->spawn_fiber("server", [](fiber_context& self) {
+        while (self.receive<word>()) self.reply(self.caller(), tick{});
+    });
+    std::int64_t calls = 0;
+    it->find(node_id("n1"))->spawn_fiber("", [&](fiber_context& self) {
+        const word long_text{std::string(small.unacknowledged, 'x')};
+        for (; calls < total; ++calls)
+            (void)self.call<tick>(actor_at("n2", "server"), long_text, 5s, {.reliable = true});
+    });
+    std::int64_t calls_before = total;
+    it->find(node_id("n1"))->spawn_fiber("", [&](fiber_context& self) {
+        self.send(actor_at("n2", "server"), word{}, {.reliable = true});
+        calls_before = calls;
+    });
+    it.finish();
+    EXPECT_EQ(calls, total);
+    EXPECT_LT(calls_before, total / 10);
+}
+
 TEST(back_pressure, fibers_that_have_waited_for_a_link_do_not_overfill_a_mailbox) {
     tally counts;
     world_options options = limited(counts);

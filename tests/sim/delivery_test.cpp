@@ -339,10 +339,6 @@ TEST(causal, waits_only_once_for_the_many_causes_of_a_crashed_node) {
     }
 }
 
-void run_for_a_moment(small_world& it) {
-    it->run_until([] { return false; }, it->now() + 100ms);
-}
-
 /// What a subscriber on n1 receives if the cause, number 1, stays in the local queue until n2 has
 /// answered a later tick with number 2.
 numbers after_a_late_local_cause(const std::function<void(context&)>& send_cause) {
@@ -366,7 +362,7 @@ numbers after_a_late_local_cause(const std::function<void(context&)>& send_cause
         send_cause(self);
         self.send(actor_at("n2", "relay"), tick{}, causally);
     });
-    run_for_a_moment(it);
+    it->run_for(100ms);
     EXPECT_TRUE(late);
     if (late) it->find(node_id("n1"))->deliver_local(std::move(late));
     it.finish();
@@ -401,7 +397,7 @@ TEST(causal, a_wait_within_a_node_keeps_the_order_of_each_sender) {
             self.send(actor_at("n1", "recorder"), number{5}, causally);
             self.send(actor_at("n1", "recorder"), number{6});
         });
-        it->run_until([] { return false; }, it->now() + 1min);
+        it->run_for(1min);
         for (const std::size_t index : order)
             it->find(node_id("n1"))->deliver_local(std::move(late.at(index)));
         it.finish();
@@ -424,7 +420,7 @@ TEST(causal, as_the_default_channel_goes_on_after_a_monitor_has_fired) {
         (void)self.monitor(actor_at("n2", "recorder"));
         if (self.receive<down>()) self.send(self.local("recorder"), number{1});
     });
-    run_for_a_moment(it);
+    it->run_for(100ms);
     it.crash("n2");
     it.finish();
     EXPECT_EQ(it.numbers("n1"), (numbers{1}));

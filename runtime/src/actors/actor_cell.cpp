@@ -199,12 +199,19 @@ void fiber_cell::end_pause(detail::live_node& home) {
 template <typename Look>
 detail::room fiber_cell::wait_in_line(detail::live_node& home, const Look& look,
                                       std::optional<time_point> deadline) {
-    detail::queue_state queue = look();
+    const auto look_in_turn = [&] {
+        detail::queue_state queue = look();
+        if (home.lines && queue.state == detail::room::free &&
+            !home.lines->lets_pass(queue.key, *this))
+            queue.state = detail::room::none;
+        return queue;
+    };
+    detail::queue_state queue = look_in_turn();
     if (queue.state != detail::room::none) [[likely]]
         return queue.state;
     if (!home.lines) home.lines = std::make_unique<detail::waiting_lines>(home);
     bool was_first = false;
-    for (duration waited{0}; queue.state == detail::room::none && alive; queue = look()) {
+    for (duration waited{0}; queue.state == detail::room::none && alive; queue = look_in_turn()) {
         const bool is_first = home.lines->stand_in(queue.key, *this);
         if (std::exchange(was_first, is_first) != is_first) waited = {};
         // The others look only because their message may now take another way.

@@ -129,8 +129,8 @@ queue_state delivery_layer::state_for(node_id target, const delivery_lane& lane)
     const reliable_sender* const sender = core_.sender_to(target);
     if (sender == nullptr) return {};
     const std::uint64_t parts = sender->has_outstanding(lane) ? 2 : 1;
-    if (sender->outstanding_bytes() <= home_.options.limits.unacknowledged / parts) return {};
-    return {room::none, mix_bits(target.bits()) + parts};
+    const bool is_full = sender->outstanding_bytes() > home_.options.limits.unacknowledged / parts;
+    return {is_full ? room::none : room::free, mix_bits(target.bits()) + parts};
 }
 
 void delivery_layer::send_waiting() {
