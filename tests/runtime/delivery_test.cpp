@@ -142,6 +142,13 @@ TEST(reliable_sender, has_at_most_a_window_under_way) {
     EXPECT_EQ(sender.flush(), (sequences{4})) << "an empty window takes any size";
 }
 
+TEST(reliable_sender, sends_one_message_until_it_knows_the_incarnation) {
+    test_sender sender({}, unknown_incarnations());
+    EXPECT_EQ(sender.send({lane_a, lane_b, lane_a}), (sequences{1}));
+    EXPECT_EQ(resent(sender.answer(reached(7, {}), 1ms)), (sequences{1}));
+    EXPECT_EQ(sender.flush(1ms), (sequences{2, 3}));
+}
+
 TEST(reliable_sender, repeats_only_the_oldest_message_until_an_answer_shows_a_loss) {
     test_sender sender;
     sender.send({lane_a, lane_a, lane_a});

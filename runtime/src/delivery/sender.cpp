@@ -62,7 +62,9 @@ std::uint64_t reliable_sender::next_to_send(const room_test& has_room, time_poin
     while (result == 0 && !ready_.empty()) {
         items::value_type& slot = *items_.find(*ready_.begin());
         const outgoing& message = slot.second.message;
-        if (bytes_under_way_ != 0 && bytes_under_way_ + message.weight > limits_.window) break;
+        // A destination accepts no message without its incarnation, so the first only asks for it.
+        const std::uint64_t window = incarnation_ == 0 ? 0 : limits_.window;
+        if (bytes_under_way_ != 0 && bytes_under_way_ + message.weight > window) break;
         ready_.erase(ready_.begin());
         if (message.target != 0 && (blocked_.contains(message.target) || !has_room(slot.first))) {
             if (blocked_.empty()) blocked_since_ = now;

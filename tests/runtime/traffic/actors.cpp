@@ -53,9 +53,11 @@ using namespace std::chrono_literals;
 
 constexpr std::uint32_t batch_size = 10;
 constexpr duration slow_read = 2ms;
-constexpr duration linger = 30min;  // of a sender, for late notifications
 constexpr std::array readers{reader::handler, reader::fiber, reader::slow};
 constexpr std::size_t starters = 2;  // one for each thread
+
+/// How long a sender stays for late notifications. A search can hold each back for minutes.
+duration linger() { return is_simulated() ? duration(100h) : duration(30min); }
 
 /// Also the name of the reader's topic.
 std::string name_of(reader style) { return "reader-" + std::to_string(static_cast<int>(style)); }
@@ -237,7 +239,7 @@ class handler_sender {
         if (source_.send_batch(self, call)) {
             self.send_after(source_.gap(), next_batch{});
         } else {
-            self.send_after(linger, retire{});
+            self.send_after(linger(), retire{});
         }
     }
     void on_message(context& self, const receipt& reply) {
@@ -272,7 +274,7 @@ void send_as_fiber(fiber_context& self, const flow& plan) {
         return reply.has_value();
     };
     while (source.send_batch(self, call)) self.sleep(source.gap());
-    while (const auto notice = self.receive<undelivered>(linger)) source.note_loss(self, *notice);
+    while (const auto notice = self.receive<undelivered>(linger())) source.note_loss(self, *notice);
 }
 
 /// By sender, how often its reliable items have left the node.

@@ -90,6 +90,8 @@ void record_into(const std::filesystem::path& folder, const node& here) {
     files.emplace(folder / (here.id().name() + "." + std::to_string(here.incarnation())));
 }
 
+bool is_simulated() { return !files; }
+
 void record(context& self, const flow& plan) {
     if (!files) return self.note(plan);
     const std::lock_guard guard(files->mutex);

@@ -83,6 +83,7 @@ struct journal {
 
 /// From now on, this process records into new files of that folder.
 void record_into(const std::filesystem::path& folder, const node& here);
+[[nodiscard]] bool is_simulated();
 /// Thread-safe.
 void record(context&, const flow&);
 void record(context&, const entry&);
