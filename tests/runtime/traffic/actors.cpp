@@ -12,6 +12,7 @@
 
 #include <partita/runtime/delivery.hpp>
 #include <partita/runtime/interposition.hpp>
+#include <partita/runtime/node_events.hpp>
 #include <partita/runtime/overlay.hpp>
 
 namespace partita::traffic {
@@ -291,10 +292,19 @@ std::shared_ptr<transmissions> count_transmissions(node& here) {
 }
 
 struct starter {
-    using accepts = messages<flow, report>;
+    using accepts = messages<flow, report, node_up, node_down>;
     bool knows_all = false;
     std::shared_ptr<transmissions> counts;  ///< only on the first thread
 
+    void on_start(context& self) const {
+        if (counts && !knows_all) self.monitor_nodes();
+    }
+    static void on_message(context& self, const node_up&) {
+        record(self, {step::relinked, {}, {}});
+    }
+    static void on_message(context& self, const node_down&) {
+        record(self, {step::relinked, {}, {}});
+    }
     void on_message(context& self, const flow& order) const {
         if (order.method == method::broadcast &&
             self.whereis(broadcast_name(self.node(), order.reader)).valid())

@@ -23,8 +23,9 @@ constexpr duration regrowth = 40s;
 /// One flow with its ranges.
 class flow_audit {
    public:
-    flow_audit(const flow& plan, const std::vector<entry_range>& ranges, const conditions& facts)
-        : plan_(plan), ranges_(ranges), facts_(facts), sent_(total(step::sent)) {
+    flow_audit(const flow& plan, const std::vector<entry_range>& ranges,
+               const std::vector<entry_range>& relinks, const conditions& facts)
+        : plan_(plan), ranges_(ranges), relinks_(relinks), facts_(facts), sent_(total(step::sent)) {
         for (const entry_range& each : ranges) {
             if (each.first.step == step::began) began_ = each.time;
             if (each.first.step == step::sent) last_sent_ = each.time;
@@ -182,9 +183,11 @@ class flow_audit {
             if (each.first.step == step::transmitted) copies += each.first.number;
         }
         const std::uint64_t needed = (sent_ + probes) * receivers().size();
+        // A message can be lost or overtaken when its route changes.
         const std::uint64_t repeats =
-            facts_.is_disturbed ? needed + 2 * total(step::dropped) + facts_.lost_acknowledgements
-                                : needed / 4;
+            facts_.is_disturbed || has_met_new_links()
+                ? needed + 2 * total(step::dropped) + facts_.lost_acknowledgements
+                : needed / 4;
         if (copies <= needed + repeats) return std::nullopt;
         return fail("needless copies",
                     "they were transmitted " + std::to_string(copies) + " times");
@@ -240,6 +243,16 @@ class flow_audit {
                 nodes.push_back(facts_.nodes[index]);
         }
         return nodes;
+    }
+    /// Whether the overlay has changed while a message was under way. A range lasts a second.
+    [[nodiscard]] bool has_met_new_links() const {
+        time_point last_arrival = began_;
+        for (const entry_range& each : ranges_) {
+            if (each.first.step == step::received) last_arrival = std::max(last_arrival, each.time);
+        }
+        return std::ranges::any_of(relinks_, [&](const entry_range& it) {
+            return it.time + 1s >= began_ && it.time <= last_arrival + 1s;
+        });
     }
     [[nodiscard]] bool has_crashed(node_id node) const {
         return std::ranges::count(facts_.outages, node, &outage::crashed) != 0;
@@ -306,6 +319,7 @@ class flow_audit {
 
     const flow& plan_;
     const std::vector<entry_range>& ranges_;
+    const std::vector<entry_range>& relinks_;
     const conditions& facts_;
     std::uint64_t sent_;
     time_point began_;
@@ -345,10 +359,15 @@ const std::vector<subject>& subjects() {
 std::optional<finding> audit(const journal& records, const conditions& facts,
                              const subject* selection) {
     std::map<actor_id, std::vector<entry_range>> ranges;
-    for (const entry_range& each : records.ranges) ranges[each.first.sender].push_back(each);
+    std::vector<entry_range> relinks;
+    for (const entry_range& each : records.ranges) {
+        auto& group = each.first.step == step::relinked ? relinks : ranges[each.first.sender];
+        group.push_back(each);
+    }
     for (const flow& plan : records.flows) {
         if (selection != nullptr && !selection->covers(plan)) continue;
-        if (auto problem = flow_audit(plan, ranges[plan.sender], facts).check()) return problem;
+        if (auto problem = flow_audit(plan, ranges[plan.sender], relinks, facts).check())
+            return problem;
     }
     return std::nullopt;
 }

@@ -57,6 +57,7 @@ enum class step : std::uint8_t {
     transmitted,  ///< the number is how many more times its reliable messages left the node
     dropped,      ///< by a fault or on its way, according to the trace
     discarded,    ///< by the node of its destination, for example as a duplicate
+    relinked,     ///< of no flow: an overlay with partial views has opened or closed a connection
 };
 
 /// One step of a flow. The steps without a message of their own have the number 0.
