@@ -529,4 +529,22 @@ RC_GTEST_PROP(client_server, every_route_arrives, (std::uint64_t seed)) {
     }
 }
 
+TEST(partial_views, nodes_whose_connection_was_only_reset_find_each_other_again) {
+    cluster it;
+    for (const int number : {1, 2}) it.start(number, {.kind = overlay_kind::hyparview});
+    it.join(2, 1);
+    ASSERT_TRUE(it.settle());
+    it.lose_connection(1, 2);
+    ASSERT_TRUE(it.settle());
+    ASSERT_EQ(it.overlay_of(1).neighbours(), nodes({}));
+    it.cut([](const cluster::packet&) { return true; });  // the first try is lost too
+    it.fire_timers();
+    ASSERT_TRUE(it.settle());
+    it.heal();
+    it.fire_timers();
+    ASSERT_TRUE(it.settle());
+    EXPECT_EQ(it.overlay_of(1).neighbours(), nodes({2}));
+    EXPECT_EQ(it.overlay_of(2).neighbours(), nodes({1}));
+}
+
 }  // namespace overlay_test

@@ -76,6 +76,12 @@ class cluster {
             if (wants && overlays_.contains(id)) tell(id, overlay_tick{});
         }
     }
+    /// Fires the timers that are set now. The clock stands still.
+    void fire_timers() {
+        for (const auto& [id, which] : std::exchange(timers_, {})) {
+            if (overlays_.contains(id)) tell(id, overlay_timer{which});
+        }
+    }
     [[nodiscard]] bool at_rest() const {
         return std::none_of(ticks_.begin(), ticks_.end(), [&](const auto& each) {
             return each.second && overlays_.contains(each.first);
@@ -113,6 +119,7 @@ class cluster {
                 tell(each, peer_lost{id});
             }
         }
+        for (const auto& [time, which] : wanted.timers) timers_.emplace_back(id, which);
         ticks_[id] = wanted.tick.has_value();
         EXPECT_TRUE(wanted.understood);
     }
@@ -148,6 +155,7 @@ class cluster {
     std::map<node_id, std::uint64_t> incarnations_;
     std::map<node_id, std::set<node_id>> wanted_;
     std::map<node_id, bool> ticks_;
+    std::vector<std::pair<node_id, std::uint32_t>> timers_;
     std::set<pair> up_;
     std::deque<packet> packets_;
     std::function<bool(const packet&)> lost_;

@@ -86,6 +86,7 @@ constexpr std::uint32_t offer_timer = UINT32_MAX;  // strategies number their ti
 constexpr std::size_t lost_max = 8;
 /// A faster reconnect indicates a race between both ends, not a failure.
 constexpr duration outage_min = std::chrono::milliseconds(250);
+constexpr std::size_t tries_max = 3;
 constexpr std::size_t departed_max = 16;
 constexpr std::size_t removals_max = 256;
 
@@ -186,6 +187,7 @@ class strategy_overlay final : public overlay {
     struct dated_peer {
         peer_address peer;
         time_point since;
+        std::size_t tries = 0;  // left for an offered former neighbour; see end_offer()
     };
 
     struct dated_removal {
@@ -293,6 +295,7 @@ class strategy_overlay final : public overlay {
         for (const dated_peer& each : lost_) out.disconnect.push_back(each.peer.id);
         connected_.clear();
         lost_.clear();
+        for (dated_peer& each : offered_) each.tries = 0;
     }
 
     void on(const peer_found& event, overlay_actions& out) {
@@ -310,10 +313,12 @@ class strategy_overlay final : public overlay {
         strategy_->found(peer);
         const auto it = std::ranges::find(lost_, peer, &dated_peer::peer);
         if (it != lost_.end()) {
-            if (has_restarted || strategy_->now() - it->since >= outage_min)
-                strategy_->regained(peer);
+            const bool is_outage = has_restarted || strategy_->now() - it->since >= outage_min;
+            if (is_outage) strategy_->regained(peer);
             lost_.erase(it);
-            offer(peer, out);
+            // With directed links, a try can succeed and leave the peer unknown here.
+            const std::size_t directed_tries = is_outage ? 0 : 1;
+            offer(peer, out, strategy_->has_directed_links() ? directed_tries : tries_max);
         }
         on(contact_known{peer.address, peer.id}, out);
     }
@@ -329,9 +334,20 @@ class strategy_overlay final : public overlay {
     }
 
     /// Keeps the connection open for a while, so that the strategy can claim it.
-    void offer(const peer_address& peer, overlay_actions& out) {
+    void offer(const peer_address& peer, overlay_actions& out, std::size_t tries = 0) {
         if (offered_.empty()) out.timers.emplace_back(interval_, offer_timer);
-        offered_.push_back({peer, strategy_->now()});
+        offered_.push_back({peer, strategy_->now(), tries});
+    }
+
+    /// Resets of connections can make a few nodes forget all the others, although each has come
+    /// back at once. So a node that knows few does not give up a former neighbour yet.
+    void end_offer(const dated_peer& offered, overlay_actions& out) {
+        const peer_address& peer = offered.peer;
+        if (strategy_->connects_to(peer) || holds(peer)) return;
+        if (offered.tries == 0 || !detail::may_be_an_island(*strategy_, peer.id))
+            return out.release.push_back(peer.id);
+        strategy_->regained(peer);
+        offer(peer, out, offered.tries - 1);
     }
 
     void on(const peer_lost& event, overlay_actions& out) {
@@ -349,7 +365,9 @@ class strategy_overlay final : public overlay {
         // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): the view may change
         const peer_address peer = *it;
         if (was_refused_by(peer)) {
-            erase_peer(offered_, peer.id);
+            std::erase_if(offered_, [&](const dated_peer& each) {
+                return each.peer == peer && each.tries == 0;
+            });
             return strategy_->lost(peer);
         }
         erase_peer(lost_, peer.id);
@@ -385,9 +403,7 @@ class strategy_overlay final : public overlay {
 
     void on(const overlay_timer& timer, overlay_actions& out) {
         if (timer.which == offer_timer) {
-            for (const dated_peer& each : std::exchange(offered_, {})) {
-                if (!strategy_->connects_to(each.peer)) out.release.push_back(each.peer.id);
-            }
+            for (const dated_peer& each : std::exchange(offered_, {})) end_offer(each, out);
         } else if (has_left_) {
             deferred_timers_.push_back(timer.which);
         } else {
