@@ -149,6 +149,14 @@ TEST(reliable_sender, sends_one_message_until_it_knows_the_incarnation) {
     EXPECT_EQ(sender.flush(1ms), (sequences{2, 3}));
 }
 
+TEST(reliable_sender, only_probes_after_a_connection_that_its_messages_do_not_use_yet) {
+    test_sender sender;
+    sender.send({lane_a, lane_a});
+    EXPECT_EQ(resent(sender.reconnected(1, time_at(100ms))), (sequences{1, 2}));
+    EXPECT_TRUE(sender.reconnected(1, time_at(200ms), true).again.empty());
+    EXPECT_EQ(resent(sender.tick(time_at(1200ms))), (sequences{1}));
+}
+
 TEST(reliable_sender, repeats_only_the_oldest_message_until_an_answer_shows_a_loss) {
     test_sender sender;
     sender.send({lane_a, lane_a, lane_a});

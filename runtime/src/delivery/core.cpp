@@ -111,10 +111,12 @@ void delivery_core::heard_from(node_id node, bool is_answer, time_point now) {
     if (const auto it = peers_.find(node); it != peers_.end()) it->second.sender.heard(now);
 }
 
-void delivery_core::reconnected(node_id node, std::uint64_t incarnation, time_point now) {
+void delivery_core::reconnected(node_id node, std::uint64_t incarnation, time_point now,
+                                bool is_relayed) {
     const auto it = peers_.find(node);
     if (it != peers_.end()) {
-        apply_changes(node, it->second, it->second.sender.reconnected(incarnation, now));
+        apply_changes(node, it->second,
+                      it->second.sender.reconnected(incarnation, now, is_relayed));
     }
     node_started(node, incarnation, now);
 }

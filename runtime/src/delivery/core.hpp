@@ -60,7 +60,8 @@ class delivery_core {
                       std::uint64_t echo, time_point now);
     /// The node has asked this one for room or, with `is_answer`, has answered such a question.
     void heard_from(node_id, bool is_answer, time_point now);
-    void reconnected(node_id, std::uint64_t incarnation, time_point now);
+    /// See reliable_sender::reconnected.
+    void reconnected(node_id, std::uint64_t incarnation, time_point now, bool is_relayed = false);
     /// Adopts a later incarnation and resends outstanding messages under it. Keeps receiver state.
     void live_on(std::uint64_t incarnation, time_point now);
 

@@ -427,7 +427,7 @@ void delivery_layer::take(const envelope& message) {
 }
 
 void delivery_layer::reconnected(node_id peer, std::uint64_t incarnation) {
-    core_.reconnected(peer, incarnation, home_.now());
+    core_.reconnected(peer, incarnation, home_.now(), home_.next_hop(peer).value_or(peer) != peer);
     finish_event({}, home_.current_event);
 }
 

@@ -190,13 +190,18 @@ reliable_sender::changes reliable_sender::tick(time_point now) {
     return std::exchange(changes_, {});
 }
 
-void reliable_sender::resend_all(time_point now) {
-    std::set<std::uint64_t> all;
+void reliable_sender::reset_waits(time_point now) {
     for (auto& [key, route] : paths_) {
-        all.insert(route.sequences.begin(), route.sequences.end());
         route.quiet_since = now;
         route.wait = first_wait();
     }
+}
+
+void reliable_sender::resend_all(time_point now) {
+    reset_waits(now);
+    std::set<std::uint64_t> all;
+    for (const auto& [key, route] : paths_)
+        all.insert(route.sequences.begin(), route.sequences.end());
     for (const std::uint64_t each : all) retransmit(*items_.find(each), now);
 }
 
@@ -313,10 +318,15 @@ bool reliable_sender::enter_incarnation(std::uint64_t incarnation, time_point no
     return true;
 }
 
-reliable_sender::changes reliable_sender::reconnected(std::uint64_t incarnation, time_point now) {
+reliable_sender::changes reliable_sender::reconnected(std::uint64_t incarnation, time_point now,
+                                                      bool is_relayed) {
     if (!enter_incarnation(incarnation, now) && (incarnation == 0 || incarnation == incarnation_)) {
         last_answer_ = now;
-        resend_all(now);
+        if (is_relayed) {
+            reset_waits(now);
+        } else {
+            resend_all(now);
+        }
     }
     return tick(now);
 }

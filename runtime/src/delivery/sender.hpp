@@ -80,8 +80,10 @@ class reliable_sender {
                                        std::uint64_t echo, time_point now);
     /// The destination has answered something else.
     void heard(time_point now) { last_answer_ = now; }
-    /// The destination is reachable in this incarnation (0 if unknown).
-    [[nodiscard]] changes reconnected(std::uint64_t incarnation, time_point now);
+    /// The destination is reachable in this incarnation (0 if unknown). With `is_relayed`, messages
+    /// still take another route, so a probe decides about them.
+    [[nodiscard]] changes reconnected(std::uint64_t incarnation, time_point now,
+                                      bool is_relayed = false);
     /// Records the destination's incarnation.
     [[nodiscard]] changes destination_started(std::uint64_t incarnation, time_point now);
     /// Resends what is under way, after this node's incarnation has changed.
@@ -159,6 +161,7 @@ class reliable_sender {
     void remove(items::iterator, time_point now);
     void give_up(items::iterator, loss, time_point now);
     [[nodiscard]] bool enter_incarnation(std::uint64_t incarnation, time_point now);
+    void reset_waits(time_point now);
     void resend_all(time_point now);
 
     delivery_options options_;
