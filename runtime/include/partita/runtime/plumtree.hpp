@@ -104,8 +104,8 @@ PARTITA_MESSAGE(summary, kept)
 /// links lazy, so branches without subscribers receive no messages. It still passes announcements
 /// on, and requests the messages once a neighbour wants them.
 ///
-/// One instance per node; a state machine without ports. Each message is delivered at most once. See
-/// broadcast_options::kept_for for its retention. If the cache is full, confirmed messages are
+/// One instance per node; a state machine without ports. Each message is delivered at most once.
+/// See broadcast_options::kept_for for its retention. If the cache is full, confirmed messages are
 /// evicted earlier; see pin(). Its bookkeeping is in ranges, so it does not grow with the rate.
 class plumtree {
    public:
